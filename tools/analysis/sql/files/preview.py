@@ -57,7 +57,7 @@ def describe_edge_rows(table: PackedTable, used_names: Sequence[str]) -> str:
         shown_rows.append(last_rows[-1])
     start = _summarize_row(first_row, shown_rows[0], used_indexes)
     ending = " ".join(_summarize_row(row, first_row, used_indexes) for row in shown_rows)
-    return f"including any row of totals: it starts with {start} and ends with {ending}"
+    return f"look for totals that no note names: it starts with {start} and ends with {ending}"
 
 
 def _has_number(cells: Sequence[object]) -> bool:
