@@ -33,6 +33,8 @@ _TRACE_ROW_PATTERN = re.compile(
 )
 _OTHER_EXCEPTION_PATTERN = re.compile(r"Error: |(?:\w+\.)+[A-Z]+[a-z]\w*(?::|$)")
 _GO_FRAME_PATTERN = re.compile(r"[\w./*()\[\]-]+\(.*\)$")
+_RECORD_START_PATTERN = re.compile(r'\{"|\[?\d{4}-\d\d-\d\d[T ]\d\d:\d\d:\d\d')
+_TIME_PART_PATTERN = re.compile(r"\d:\d\d|\d{10}")
 _LEVEL_LABEL_PATTERN = re.compile(r"[A-Z]{4,7}: ")
 """java.util.logging writes the level on the line below the time."""
 _MAX_ROW_GAP = timedelta(seconds=1)
@@ -105,7 +107,7 @@ def can_continue_record(line: LogLine) -> bool:
     text = line.message
     if text.startswith('{"'):
         return False
-    if _is_trace_row(text) or _is_exception_line(text) or _GO_FRAME_PATTERN.match(text):
+    if _can_be_in_trace(text):
         return True
     if line.fields:
         return False
@@ -145,19 +147,35 @@ def join_records_newest_first(lines: Iterable[LogLine]) -> Iterator[LogLine]:
     yield from reversed(join_records(reversed(held_lines)))
 
 
-def group_record_rows(rows: Iterable[str], parse_row: Callable[[str], LogLine | None]) -> Iterator[str]:
-    """Yield the rows of each record of one log as one text. `parse_row` may return None for a whole record."""
+def group_record_rows(
+    rows: Iterable[str], parse_row: Callable[[str], LogLine], get_text: Callable[[str], str] | None = None
+) -> Iterator[str]:
+    """Yield the rows of each record of one log as one text.
+
+    Parsing is the main cost of a scan. With `get_text`, which returns a row's message, most rows need none.
+    """
     record: MultilineRecord | None = None
     record_rows: list[str] = []
+    first_text = ""
     for row in rows:
-        line = parse_row(row)
-        if not (line and record and record.try_append_row(line)):
-            if record_rows:
-                yield "\n".join(record_rows)
-            record, record_rows = MultilineRecord(line) if line else None, []
-        record_rows.append(row)
+        text = get_text(row) if get_text else ""
+        if record_rows and not (get_text and _begins_record(text, first_text)):
+            record = record or MultilineRecord(parse_row(record_rows[0]))
+            if record.try_append_row(parse_row(row)):
+                record_rows.append(row)
+                continue
+        if record_rows:
+            yield "\n".join(record_rows)
+        record, record_rows, first_text = None, [row], text
     if record_rows:
         yield "\n".join(record_rows)
+
+
+def _begins_record(text: str, earlier_text: str) -> bool:
+    """Return True only where that is certain without parsing."""
+    if _RECORD_START_PATTERN.match(text):
+        return True
+    return not (_can_be_in_trace(text) or _TIME_PART_PATTERN.search(earlier_text))
 
 
 def cut_record_head(text: str) -> str:
@@ -207,6 +225,10 @@ def _is_trace_row(text: str) -> bool:
         or text.startswith(TRACEBACK_START)
         or bool(_TRACE_ROW_PATTERN.match(text))
     )
+
+
+def _can_be_in_trace(text: str) -> bool:
+    return _is_trace_row(text) or _is_exception_line(text) or bool(_GO_FRAME_PATTERN.match(text))
 
 
 def _is_exception_line(text: str) -> bool:

@@ -46,7 +46,7 @@ class PodRowBuilder:
         self._missing_sample_lines = sample_lines
 
     def iter_rows(self, lines: Iterator[str], cells: Mapping[str, object]) -> _Rows:
-        records = group_record_rows(lines, _parse_text_row)
+        records = group_record_rows(lines, _parse_row, lambda row: _split_timestamp(row)[1])
         if FREE_TEXT_COLUMNS.isdisjoint(self._scan.columns):
             return iter_log_rows(
                 self._scan.columns, map(_split_timestamp, map(_drop_later_times, records)), cells
@@ -125,11 +125,8 @@ def may_have_address(text: str) -> bool:
     return "@" in text or "%40" in text
 
 
-def _parse_text_row(row: str) -> LogLine | None:
-    """Return None for a JSON record, which is whole, because parsing is the main cost of a scan."""
+def _parse_row(row: str) -> LogLine:
     timestamp, text = _split_timestamp(row)
-    if text.startswith('{"'):
-        return None
     at = parse_timestamp_value(timestamp) if isinstance(timestamp, str) else None
     return LogLine(at, detect_line_level(text)[0], "", "", text, (), "", 0)
 
