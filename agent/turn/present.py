@@ -109,7 +109,7 @@ class AnswerBuilder:
         if outcome.is_from_model and draft is None:
             outdated_runbook = find_outdated_runbook(reply.text, cited_evidence, self.runtime)
         limits = collect_answer_limits(reads.evidence, turn_limits, reply.limits, cited_evidence)
-        result_notices = list(iter_result_notices(reads.evidence, cited_evidence))
+        result_notices = list(iter_result_notices(reads.evidence, cited_evidence, tables))
         has_read_data = any(
             evidence.tool not in (DIAGNOSIS_TOOL, CHAT_TOOL, "fleet_find") for evidence in cited_evidence
         )

@@ -5,6 +5,7 @@ The script then finds the tool's result at the end of the question's message, an
 
 from __future__ import annotations
 
+import re
 from contextlib import contextmanager
 from dataclasses import replace
 
@@ -14,6 +15,7 @@ from evals.scripted import Says
 from tests.fakes.openai_server import Reply, ToolCall, serving
 
 TOOL = "investigate"
+_SPEAKER_PATTERN = re.compile(r"\AFrom .*:\n")
 _FACTS_TITLE = "Problems that automatic checks found"
 
 
@@ -25,7 +27,7 @@ def read_subject(prompt):
         or "clusters that the asker may" not in prompt
     ):
         return ""
-    return prompt.partition("\n\n")[0][:2_000]
+    return _SPEAKER_PATTERN.sub("", prompt).partition("\n\n")[0][:2_000]
 
 
 def investigate_first(script):
@@ -47,7 +49,7 @@ def read_channel_first(script):
 
 def _call_first(script, tool, choose_arguments):
     def reply(messages, tools):
-        arguments = choose_arguments(messages[-1].text)
+        arguments = choose_arguments(_SPEAKER_PATTERN.sub("", messages[-1].text))
         if tool in tools and messages[-1].type == "human" and arguments is not None:
             return Says(calls=((tool, arguments),))
         folded_messages = []

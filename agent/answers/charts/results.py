@@ -46,11 +46,18 @@ def build_named_tables(
     return tables, notices
 
 
-def iter_result_notices(evidence_list: EvidenceList, cited_evidence: Sequence[Shown]) -> Iterator[str]:
-    """Name the partial results. Other notes of a query stand with its rows, for the model and in a table."""
+def iter_result_notices(
+    evidence_list: EvidenceList, cited_evidence: Sequence[Shown], tables: Sequence[ResultTable]
+) -> Iterator[str]:
+    shown_cautions = {caution for table in tables for caution in table.cautions}
     for citation in cited_evidence:
         evidence = evidence_list.find_by_display_id(citation.id)
-        if evidence and evidence.tool == TOOL_NAME and evidence.parse_data(SqlResult).missing:
+        if evidence is None or evidence.tool != TOOL_NAME:
+            continue
+        result = evidence.parse_data(SqlResult).remove_advice()
+        yield from (f"{citation.id}: {note}" for note in result.notes if note not in shown_cautions)
+        shown_cautions.update(result.notes)
+        if result.missing:
             yield f"the numbers of {citation.id} are partial, not totals: some input was not read"
 
 

@@ -8,7 +8,7 @@ from copy import deepcopy
 
 import duckdb
 
-from interlock.tools.analysis.sql.advice import add_advice, mark_as_advice
+from interlock.tools.analysis.sql.advice import mark_as_advice
 from interlock.tools.analysis.sql.engine.syntax import (
     Node,
     format_select,
@@ -64,10 +64,8 @@ def iter_unmet_conditions(
         ):
             yield (
                 texts[-1],
-                add_advice(
-                    f"No row that was read meets the condition with {texts[-1]!r} on {names.pop()}.",
-                    "Check its spelling and letter case.",
-                ),
+                f"No row that was read meets the condition with {texts[-1]!r} on {names.pop()}. "
+                "Check its spelling and letter case.",
             )
 
 

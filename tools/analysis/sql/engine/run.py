@@ -21,6 +21,7 @@ import duckdb
 
 from interlock.core.errors import BadInput
 from interlock.core.process.confined_calls import ask_parent
+from interlock.tools.analysis.sql.advice import mark_as_advice
 from interlock.tools.analysis.sql.engine.cautions import iter_empty_cell_notes, iter_unmet_conditions
 from interlock.tools.analysis.sql.engine.column_types import (
     CELL,
@@ -151,7 +152,8 @@ def _check_query(
     notes_by_value = finder.check_query(tree)
     _start_time_limit()
     notes_by_value = dict(iter_unmet_conditions(connection, tree, tables)) | notes_by_value
-    notes = [*iter_empty_cell_notes(connection, tree, tables), *notes_by_value.values()]
+    # The readers of an answer do not see the query, so a note about its own texts is for its author.
+    notes = [*iter_empty_cell_notes(connection, tree, tables), *map(mark_as_advice, notes_by_value.values())]
     _start_time_limit()
     return [*notes, *finder.iter_hidden_value_notes(tree)], list(notes_by_value)
 
