@@ -11,6 +11,7 @@ from interlock.agent.team.notes.confirmation import confirm_note
 from interlock.core.errors import NotFound, PolicyDenied
 from interlock.core.identity import Principal
 from interlock.surfaces.slack.blocks import (
+    PART_ACTION_PREFIX,
     Button,
     build_footnote_block,
     build_preformatted_block,
@@ -18,7 +19,6 @@ from interlock.surfaces.slack.blocks import (
     build_text_message,
     insert_before_buttons,
 )
-from interlock.surfaces.slack.details import PART_ACTION_PREFIX
 from interlock.surfaces.slack.rich_text import Block
 
 NOTE_ACTION_PREFIX = "note:"
