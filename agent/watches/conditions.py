@@ -168,8 +168,11 @@ def _evaluate_health_condition(until: Until, diagnosis: JsonValue) -> Observatio
             )
         )
         return Observation("met" if until.condition == "failing" else "waiting", text)
-    verdict = KubeObject(diagnosis if isinstance(diagnosis, dict) else {}).get_text("verdict", "state")
-    if verdict not in ("healthy", "recovered"):
+    report = KubeObject(diagnosis if isinstance(diagnosis, dict) else {})
+    has_passed = report.get_text("verdict", "state") in ("healthy", "recovered")
+    if not (has_passed or report.get_bool("doubts_only_neighbours")):
         return Observation("waiting", f"I cannot tell how {until.subject} is.", is_unread=True)
     state: Literal["met", "waiting"] = "met" if until.condition == "healthy" else "waiting"
-    return Observation(state, f"{until.subject} is healthy: no check finds a problem that goes on.")
+    return Observation(
+        state, f"No check finds a fault in {until.subject}. {report.get_text('caveat')}".strip()
+    )

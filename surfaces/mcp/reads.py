@@ -157,18 +157,6 @@ def _add_remarks(reply: Reply, runtime: Runtime, runner: ToolRunner, changed_cod
     return replace(reply, fields={"remarks": [*remarks], **reply.fields}) if remarks else reply
 
 
-def _count_passed_checks(diagnosis: Evidence) -> str:
-    """Return the text of a diagnosis with one line for all checks that found nothing."""
-    from interlock.tools.analysis.diagnose.report.data import DiagnosisReport
-
-    report = diagnosis.parse_data(DiagnosisReport)
-    passed_lines = report.report[::-1][slice(*report.passed_offsets)]
-    lines = [line for line in diagnosis.full_text.split("\n") if line not in passed_lines]
-    if report.verdict.state == "unknown" and not report.findings:  # the checks may have had nothing to read
-        return "\n".join(line for line in lines if f"{line}." != report.brief)
-    return "\n".join([*lines, f"{len(passed_lines)} checks found nothing in what was read"])
-
-
 def build_evidence_reply(evidence: Evidence, cluster_fields: dict[str, JsonValue]) -> Reply:
     fields: dict[str, JsonValue] = {"evidence": evidence.id, **cluster_fields}
     if evidence.subject:
@@ -178,6 +166,4 @@ def build_evidence_reply(evidence: Evidence, cluster_fields: dict[str, JsonValue
     if evidence.redactions:
         fields["redacted"] = dict(evidence.redactions)
     text = compact_evidence_text(evidence.kind, evidence.full_text)
-    if evidence.tool == "diagnose":
-        text = _count_passed_checks(evidence)
     return Reply(text, fields, heading=f"[{evidence.id}] {evidence.tool}", detail_fields=("evidence",))

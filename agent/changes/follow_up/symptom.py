@@ -262,6 +262,9 @@ def diagnose_subject(tool_runner: ToolRunner, subject: ObjectRef) -> SubjectDiag
     ]
     news = conclude_good_news("gone", gaps)
     missing_read = news.gap if isinstance(news, Unproven) else None
-    has_verdict = bool(problems) or report.verdict.state not in ("", "unknown")
+    has_verdict = bool(problems or report.doubts_only_neighbours) or report.verdict.state not in (
+        "",
+        "unknown",
+    )
     is_complete = has_verdict and missing_read is None
     return SubjectDiagnosis(problems, is_complete, replicas, missing_read, report.harm, report.stopped_work)

@@ -32,7 +32,7 @@ Verdict = Literal["worse", "unchanged", "healthy", "unproven", "not_deployed"]
 _HEADLINES: dict[Verdict, str] = {
     "worse": "Something got worse after {}.",
     "unchanged": "Nothing got worse after {}.",
-    "healthy": "The pods are healthy after {}, but I could not compare their behaviour.",
+    "healthy": "The pods are ready after {}, but I could not compare their behaviour.",
     "unproven": "I cannot confirm that {} went well.",
     "not_deployed": "I saw no deployment of {}.",
 }

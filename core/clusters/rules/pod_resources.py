@@ -1,6 +1,6 @@
 """Computes a pod's effective requests and limits, as the scheduler and quotas count them.
 
-Only the spec is read, so a resize that is still under way counts as done.
+A spec holds what is wanted. While a resize waits, the status holds what is in force.
 """
 
 from __future__ import annotations
@@ -8,6 +8,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable
 from decimal import Decimal
 
+from interlock.core.clusters.objects import KubeObject
 from interlock.core.clusters.quantities import parse_quantity
 from interlock.core.formats.json_view import JsonView
 
@@ -19,6 +20,19 @@ def get_container_amount(container: JsonView, name: str) -> str:
     section, _, resource = name.partition(".")
     resources = container.get_child("resources")
     return resources.get_text(section, resource) or resources.get_text("limits", resource)
+
+
+def get_limit_in_force(spec: JsonView, status: JsonView, resource: str) -> str:
+    """Return the limit that a container or a pod runs with, or ''. Old clusters report none in the status."""
+    return (status.get_child("resources") or spec.get_child("resources")).get_text("limits", resource)
+
+
+def describe_waiting_resize(pod: KubeObject, wanted_amount: str) -> str:
+    """Return a clause about a resize that is not in force yet, with the kubelet's reason."""
+    condition = pod.get_condition("PodResizePending") or pod.get_condition("PodResizeInProgress")
+    reason = condition.get_text("reason") or pod.get_text("status", "resize")
+    explanation = ": ".join(filter(None, (reason, condition.get_text("message"))))
+    return f"its resize to {wanted_amount} waits" + (f" ({explanation})" if explanation else "")
 
 
 def list_pod_amounts(

@@ -40,8 +40,7 @@ class Trait(Flag):
 class Check:
     """One diagnosis check.
 
-    `find` yields current and past problems. `describe_healthy` says what was checked if nothing is wrong now,
-    or returns ''.
+    `find` yields current and past problems.
 
     `brief` turns a finding into one short clause and a next step. The clause follows the subject's name and
     starts with a verb. It names no kind, namespace, pod or time. `symptom` and `remedy` classify the clause
@@ -56,7 +55,6 @@ class Check:
     _: KW_ONLY
     symptom: Symptom
     remedy: RemedyKind
-    describe_healthy: Callable[[DiagnosisContext], str] = lambda _context: ""
     explains: frozenset[str] = frozenset()
     pattern: Pattern | None = None
     traits: Trait = Trait.NONE

@@ -87,11 +87,10 @@ _ALERT_KEYWORD_HINTS: tuple[tuple[Pattern, frozenset[str]], ...] = tuple(
 
 @dataclass(frozen=True)
 class CheckResult:
-    """The result of one check: its findings, and its message for the case that nothing is wrong."""
+    """The findings of one check."""
 
     check: str
     findings: tuple[Finding, ...]
-    healthy_message: str
 
 
 @dataclass(frozen=True)
@@ -137,7 +136,6 @@ def run_diagnosis_checks(context: DiagnosisContext) -> CheckedDiagnosis:
                 _demote_isolated_log_finding(context, demote_if_log_noise(context, finding))
                 for finding in merge_duplicate_findings(context, registered.check.find(context))
             ),
-            registered.check.describe_healthy(context),
         )
         for registered in iter_until_stopped(checks)
     )
@@ -262,13 +260,20 @@ def is_finding_about_targets(context: DiagnosisContext, finding: Finding) -> boo
     """Return whether a finding is about the requested objects, their workloads, or the nodes of their pods.
 
     A finding also counts if it is on a requested node, or if all its upstream Services are in
-    `context.exposed_services`. If no object was requested, every finding counts, except those about nodes
-    that are irrelevant to the requested namespaces. If the requested object is missing, none counts.
+    `context.exposed_services`. If no object was requested, the findings of the requested namespaces count, with
+    those of their nodes and broken dependencies. If the requested object is missing, none counts.
     """
     if context.is_target_missing:
         return False
-    if not context.targets:
-        return finding.subject.kind != "Node" or _is_node_relevant_to_scope(context, finding.subject.name)
+    if not context.targets and finding.subject.kind == "Node":
+        return _is_node_relevant_to_scope(context, finding.subject.name)
+    if not context.targets and (
+        context.scope.alert
+        or not finding.workload.namespace
+        or context.is_in_question(finding.workload)
+        or finding.workload in context.broken_dependencies
+    ):
+        return True
     if finding.subject in context.targets or finding.workload in context.target_workloads:
         return True
     if (upstreams := list_upstream_services(finding)) and context.exposed_services.issuperset(upstreams):
@@ -465,6 +470,8 @@ def _build_cause_chain(
     path = _add_dependency_statements_to_path(
         context, find_longest_causal_path(root, edges, lambda finding: finding.key in goal_keys)
     )
+    if origin := context.broken_dependencies.get(root.workload):
+        root = path[0] = path[0].with_cause_details(Statement(origin))
     # A release of a workload that is only affected by the root cause did not trigger that cause.
     root_side_keys = {
         finding.key

@@ -168,9 +168,9 @@ def describe_next_step(problem: Problem) -> str:
     return f"Next: {format_remedy_steps(problem).rstrip('.')}." if problem.remedies else ""
 
 
-def build_diagnosis_brief(problems: Sequence[Problem], now: datetime) -> list[str]:
+def build_diagnosis_brief(problems: Sequence[Problem], now: datetime, calm_state: str) -> list[str]:
     """Return the opening sentences about the result of a diagnosis: at most three, with 400 characters in
-    total.
+    total. `calm_state` comes first if no problem goes on.
     """
     active = [problem for problem in problems if problem.state == "active"]
     unknown = [problem for problem in problems if problem.state == "unknown"]
@@ -197,7 +197,7 @@ def build_diagnosis_brief(problems: Sequence[Problem], now: datetime) -> list[st
     else:
         recovered = [problem for problem in problems if problem.state == "recovered"]
         sentences = [
-            "No check finds a problem now.",
+            calm_state,
             *(describe_recovered_problem(problem) for problem in recovered[:1]),
         ]
     return _fit_sentences_to_brief_limit([sentence for sentence in sentences if sentence])

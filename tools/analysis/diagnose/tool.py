@@ -28,7 +28,11 @@ from interlock.tools.analysis.diagnose.inputs.needed_reads import waive_unrelate
 from interlock.tools.analysis.diagnose.inputs.object_lists import is_kind_served
 from interlock.tools.analysis.diagnose.inputs.scope import AlertIn, build_diagnosis_scope
 from interlock.tools.analysis.diagnose.log_rules import TeamLogRules
-from interlock.tools.analysis.diagnose.report.all_clear import add_change_beside_old_noise, qualify_all_clear
+from interlock.tools.analysis.diagnose.report.all_clear import (
+    add_change_beside_old_noise,
+    find_neighbour_doubt,
+    qualify_all_clear,
+)
 from interlock.tools.analysis.diagnose.report.answer import build_diagnosis_result
 from interlock.tools.analysis.diagnose.report.data import DiagnosisReport
 from interlock.tools.analysis.diagnose.report.verdict import build_diagnosis_verdict
@@ -81,11 +85,12 @@ class Diagnose(TypedTool[DiagnoseArgs, DiagnosisReport]):
                 raise next(iter(missing.values()))
             verdict = build_diagnosis_verdict(diagnosis_context, diagnosis)
             verdict = add_change_beside_old_noise(diagnosis_context, verdict, diagnosis.chains)
+            neighbour_doubt = find_neighbour_doubt(diagnosis_context, verdict)
             waive_unrelated_gaps(diagnosis_context)
             result = build_diagnosis_result(
                 diagnosis_context,
                 diagnosis,
-                qualify_all_clear(diagnosis_context, verdict),
+                qualify_all_clear(diagnosis_context, verdict, neighbour_doubt),
                 context,
                 _format_single_target(diagnosis_context),
             )
@@ -98,9 +103,7 @@ class Diagnose(TypedTool[DiagnoseArgs, DiagnosisReport]):
             return result
 
     def render_data(self, report: DiagnosisReport) -> str:
-        """Render the report with one statement per line: the verdict, the findings, and every check with the
-        data that it examined.
-        """
+        """Render the report with one statement per line: the verdict, the findings, and what was read."""
         return "\n".join(report.report)
 
 

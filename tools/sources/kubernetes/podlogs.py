@@ -266,9 +266,8 @@ def _filter_lines_containing_text(
     matching_lines = [
         line for line in lines if log_query.matches_line(strip_control_characters(line.text).text)
     ]
-    limits.append(
-        f"the search left out {len(lines) - len(matching_lines)} of {len(lines)} log lines that do not match"
-    )
+    if omitted_count := len(lines) - len(matching_lines):
+        limits.append(f"the search left out {omitted_count} of {len(lines)} log lines that do not match")
     if len(matching_lines) > log_query.tail:
         limits.append(
             f"{len(matching_lines) - log_query.tail} older lines that contain it were left out by tail"

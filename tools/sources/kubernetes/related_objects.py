@@ -16,6 +16,11 @@ from interlock.core.text.wording import format_count, truncate_words_with_ellips
 from interlock.tools.sources.kubernetes.eventlines import KubeEvent, list_events
 from interlock.tools.sources.kubernetes.names import find_missing_namespace_error, find_object
 from interlock.tools.sources.kubernetes.related.catalogue import Catalogue, is_custom_object
+from interlock.tools.sources.kubernetes.related.conditions import (
+    GATEWAY_API_GROUP,
+    NEGATIVE_CONDITION_TYPES,
+    iter_placed_conditions,
+)
 from interlock.tools.sources.kubernetes.related.walk import Step, walk_related_objects
 from interlock.tools.tool import Args, Context
 from interlock.tools.typed_tool import ToolData, TypedResult, TypedTool
@@ -30,6 +35,7 @@ _NEGATIVE_CONDITION_WORDS = (
     "Evicted",
     "Pressure",
     "Denied",
+    *NEGATIVE_CONDITION_TYPES,
 )
 _IDLE_CONDITION_WORDS = (
     "Progressing",
@@ -154,7 +160,7 @@ def _select_start_objects(catalogue: Catalogue, kind: str) -> list[KubeObject]:
     troubled = [
         entry
         for entry in candidates
-        if any(map(_is_problem_condition, entry.get_children("status", "conditions")))
+        if any(_is_problem_condition(condition) for _, condition in iter_placed_conditions(entry))
     ]
     starts = troubled or (candidates if kind or len(candidates) <= _MAX_STARTS else [])
     if omitted_count := len(candidates) - len(starts[:_MAX_STARTS]):
@@ -197,12 +203,15 @@ def _index_events(catalogue: Catalogue, steps: Sequence[Step]) -> dict[str, list
 
 def _describe_step(step: Step, events: Sequence[KubeEvent]) -> RelatedEntry:
     kube_object = step.kube_object
-    conditions = kube_object.get_children("status", "conditions")
-    shown_conditions = [*filter(_is_problem_condition, conditions)][:_MAX_CONDITIONS] or conditions[-1:]
+    conditions = list(iter_placed_conditions(kube_object))
+    problems = [(place, condition) for place, condition in conditions if _is_problem_condition(condition)]
+    shown_conditions = problems[:_MAX_CONDITIONS] or conditions[-1:]
+    if kube_object.get_text("apiVersion").startswith(GATEWAY_API_GROUP):
+        shown_conditions = [*problems, *(entry for entry in conditions if entry not in problems)]
     state = list(_iter_container_states(kube_object)) or [
-        _describe_condition(entry) for entry in shown_conditions
+        _describe_condition(*entry) for entry in shown_conditions
     ]
-    messages = {condition.get_text("message") for condition in shown_conditions}
+    messages = {condition.get_text("message") for _, condition in shown_conditions}
     is_custom = is_custom_object(kube_object)
     new_events = [
         event for event in events if event.message not in messages and (is_custom or event.type != "Normal")
@@ -226,10 +235,13 @@ def _describe_step(step: Step, events: Sequence[KubeEvent]) -> RelatedEntry:
     )
 
 
-def _describe_condition(condition: JsonView) -> str:
+def _describe_condition(place: str, condition: JsonView) -> str:
     explanation = ": ".join(filter(None, (condition.get_text("reason"), condition.get_text("message"))))
-    return f"{condition.get_text('type')} is {condition.get_text('status')}" + (
-        f" ({explanation})" if explanation else ""
+    text = f"{condition.get_text('type')} is {condition.get_text('status')}"
+    if place:
+        text += f" for {place}"
+    return (
+        f"{text} ({explanation})" if explanation and (not place or _is_problem_condition(condition)) else text
     )
 
 

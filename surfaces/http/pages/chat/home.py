@@ -178,9 +178,7 @@ def render_current_problems(
             overview.problem, overview.hint or "`interlock doctor` says what can be reached."
         )
     if not overview.troubles:
-        state = "Nothing is wrong that the checks can see."
-        if overview.caveat:
-            state = f"No check finds a fault. {overview.caveat}"
+        state = f"No check finds a fault. {overview.caveat}".strip()
         healthy_note = render_tag("p", f"{state} {overview.coverage} You could ask:")
         return render_section(
             "Current problems",

@@ -58,7 +58,6 @@ def _found(cluster: ClusterReads, check: str, side: str, line: str = "") -> list
         lines = [WorkloadLogLine(NOW, line, owner, "", space_of(check, side), "", "pod")]
         scene.set_log_lines(lines)
     (registered,) = [each for each in load_all_checks() if each.id == check]
-    registered.check.describe_healthy(scene)
     found = [f for f in registered.check.find(scene) if f.state == "active" and f.severity != "info"]
     return [f for f in found if f.subject.kind != "Node" or f.subject.name == space_of(check, side)]
 

@@ -15,7 +15,7 @@ from collections.abc import Iterator
 from interlock.core.text.linear_regex import compile_linear, compile_whole_word_pattern
 from interlock.core.text.wording import join_first_names
 from interlock.tools.analysis.diagnose.check import Check, Trait
-from interlock.tools.analysis.diagnose.findings.phrases import build_event_all_clear, quote_excerpt
+from interlock.tools.analysis.diagnose.findings.phrases import quote_excerpt
 from interlock.tools.analysis.diagnose.findings.signal_findings import (
     build_signal_finding,
     group_matching_signals,
@@ -104,7 +104,6 @@ def build_admission_denial_brief(finding: Finding) -> Brief:
 CHECK = Check(
     find_admission_denials,
     build_admission_denial_brief,
-    describe_healthy=build_event_all_clear("no pod was refused at admission"),
     symptom=Symptom.NOT_CREATED,
     remedy=RemedyKind.FIX_CONFIG,
     traits=Trait.POD_FAULT | Trait.FIX_REPLACES_PODS,

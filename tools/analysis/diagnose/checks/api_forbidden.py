@@ -19,7 +19,6 @@ from interlock.tools.analysis.diagnose.findings.log_findings import (
     build_log_finding,
     group_matching_log_lines,
 )
-from interlock.tools.analysis.diagnose.findings.phrases import build_log_all_clear
 from interlock.tools.analysis.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.analysis.diagnose.model import Brief, Finding, Statement, build_get_object_call
 from interlock.tools.analysis.diagnose.problem import RemedyKind, Symptom
@@ -79,7 +78,6 @@ def build_forbidden_request_brief(finding: Finding) -> Brief:
 CHECK = Check(
     find_forbidden_api_requests,
     build_forbidden_request_brief,
-    describe_healthy=build_log_all_clear("no request refused by the API server in logs"),
     symptom=Symptom.REFUSED,
     remedy=RemedyKind.GRANT_ACCESS,
     traits=Trait.LOGGED,

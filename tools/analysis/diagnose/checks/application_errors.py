@@ -44,7 +44,6 @@ from interlock.tools.analysis.diagnose.findings.log_findings import (
     group_matching_log_lines,
 )
 from interlock.tools.analysis.diagnose.findings.phrases import (
-    build_log_all_clear,
     excerpt_text_around_match,
     quote_excerpt,
 )
@@ -188,7 +187,6 @@ def build_application_error_brief(finding: Finding) -> Brief:
 CHECK = Check(
     find_application_errors,
     build_application_error_brief,
-    describe_healthy=build_log_all_clear("no exception in logs"),
     symptom=Symptom.LOG_ERROR,
     remedy=RemedyKind.INVESTIGATE,
     traits=Trait.LOGGED | Trait.UNSPECIFIC,

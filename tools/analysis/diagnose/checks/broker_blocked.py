@@ -19,7 +19,6 @@ from interlock.tools.analysis.diagnose.findings.log_findings import (
     build_log_finding,
     group_matching_log_lines,
 )
-from interlock.tools.analysis.diagnose.findings.phrases import build_log_all_clear
 from interlock.tools.analysis.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.analysis.diagnose.log_lines import WorkloadLogLine
 from interlock.tools.analysis.diagnose.model import Brief, Finding
@@ -65,7 +64,6 @@ def build_blocked_broker_brief(finding: Finding) -> Brief:
 CHECK = Check(
     find_blocked_brokers,
     build_blocked_broker_brief,
-    describe_healthy=build_log_all_clear("no broker blocks publishers"),
     symptom=Symptom.SATURATED,
     remedy=RemedyKind.FREE_SPACE,
     traits=Trait.LOGGED,

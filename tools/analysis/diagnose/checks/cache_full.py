@@ -18,7 +18,6 @@ from interlock.tools.analysis.diagnose.findings.log_findings import (
     build_log_finding,
     group_matching_log_lines,
 )
-from interlock.tools.analysis.diagnose.findings.phrases import build_log_all_clear
 from interlock.tools.analysis.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.analysis.diagnose.log_lines import WorkloadLogLine
 from interlock.tools.analysis.diagnose.model import Brief, Finding
@@ -53,7 +52,6 @@ def build_full_cache_brief(finding: Finding) -> Brief:
 CHECK = Check(
     find_full_caches,
     build_full_cache_brief,
-    describe_healthy=build_log_all_clear("no write refused by a full cache in logs"),
     symptom=Symptom.SATURATED,
     remedy=RemedyKind.FREE_SPACE,
     traits=Trait.LOGGED,

@@ -22,7 +22,6 @@ from interlock.tools.analysis.diagnose.findings.log_findings import (
     group_matching_log_lines,
 )
 from interlock.tools.analysis.diagnose.findings.old_certificates import find_stale_mounted_certificate
-from interlock.tools.analysis.diagnose.findings.phrases import build_log_all_clear
 from interlock.tools.analysis.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.analysis.diagnose.inputs.hosts import is_cluster_internal_host, resolve_host_to_peer
 from interlock.tools.analysis.diagnose.inputs.log_line_group import LogLineGroup
@@ -204,7 +203,6 @@ def build_certificate_error_brief(finding: Finding) -> Brief:
 CHECK = Check(
     find_certificate_errors,
     build_certificate_error_brief,
-    describe_healthy=build_log_all_clear("no certificate error in logs"),
     symptom=Symptom.CERTIFICATE,
     remedy=RemedyKind.RENEW_CREDENTIAL,
     traits=Trait.LOGGED,

@@ -29,7 +29,6 @@ from interlock.tools.analysis.diagnose.findings.log_findings import (
     group_matching_log_lines,
 )
 from interlock.tools.analysis.diagnose.findings.phrases import (
-    build_log_all_clear,
     format_object_refs,
     quote_excerpt,
 )
@@ -290,7 +289,6 @@ def build_connection_failure_brief(finding: Finding) -> Brief:
 CHECK = Check(
     find_connection_failures,
     build_connection_failure_brief,
-    describe_healthy=build_log_all_clear("no connection failure in logs"),
     symptom=Symptom.UNREACHABLE,
     remedy=RemedyKind.REPAIR_DEPENDENCY,
     traits=Trait.LOGGED,

@@ -20,7 +20,6 @@ from interlock.core.clusters.objects import ObjectRef
 from interlock.core.text.linear_regex import compile_linear
 from interlock.tools.analysis.diagnose.check import Check
 from interlock.tools.analysis.diagnose.findings.log_findings import build_log_finding
-from interlock.tools.analysis.diagnose.findings.phrases import format_target_names_suffix
 from interlock.tools.analysis.diagnose.findings.workload_state import is_recent
 from interlock.tools.analysis.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.analysis.diagnose.inputs.log_line_group import LogLineGroup
@@ -106,14 +105,6 @@ def _build_stalled_consumer_finding(
     return replace(finding, state="active")
 
 
-def describe_no_stalled_consumers(context: DiagnosisContext) -> str:
-    """Return the message that no consumer is stalled, or an empty string if no status lines were found."""
-    count = len(_group_consumer_status_reports(context))
-    return (
-        f"no consumer stands still{format_target_names_suffix(context)}: {count} were read" if count else ""
-    )
-
-
 def build_stalled_consumer_brief(finding: Finding) -> Brief:
     return Brief(finding.facts["how"], "look at the record that it does not get past")
 
@@ -121,7 +112,6 @@ def build_stalled_consumer_brief(finding: Finding) -> Brief:
 CHECK = Check(
     find_stalled_consumers,
     build_stalled_consumer_brief,
-    describe_healthy=describe_no_stalled_consumers,
     symptom=Symptom.STALLED,
     remedy=RemedyKind.INVESTIGATE,
 )

@@ -14,7 +14,6 @@ from collections.abc import Iterator
 
 from interlock.core.text.linear_regex import compile_linear, compile_whole_word_pattern
 from interlock.tools.analysis.diagnose.check import Check, Trait
-from interlock.tools.analysis.diagnose.findings.phrases import build_waiting_all_clear
 from interlock.tools.analysis.diagnose.findings.signal_findings import (
     build_signal_finding,
     group_matching_signals,
@@ -81,9 +80,6 @@ def build_start_failure_brief(finding: Finding) -> Brief:
 CHECK = Check(
     find_container_start_failures,
     build_start_failure_brief,
-    describe_healthy=build_waiting_all_clear(
-        "no container failed to start", _START_ERROR_PATTERN, "have started containers"
-    ),
     symptom=Symptom.CANNOT_START,
     remedy=RemedyKind.FIX_CONFIG,
     traits=Trait.POD_FAULT | Trait.STOPS_WORK | Trait.FIX_REPLACES_PODS,

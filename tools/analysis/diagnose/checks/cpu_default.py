@@ -61,10 +61,7 @@ def _find_saturated_default_limit(context: DiagnosisContext, pod: Pod) -> str:
         if defaulted_containers
         else None
     )
-    limits = {
-        pod_container.name: pod_container.spec.get_text("resources", "limits", "cpu")
-        for pod_container in pod.containers
-    }
+    limits = {pod_container.name: pod_container.get_limit("cpu") for pod_container in pod.containers}
     for container_metrics in pod_metrics.get_children("containers") if pod_metrics else ():
         name = container_metrics.get_text("name")
         cpu_usage, limit = (

@@ -20,7 +20,6 @@ from interlock.tools.analysis.diagnose.check import Check, Trait
 from interlock.tools.analysis.diagnose.findings.onset import list_pod_onset_moments
 from interlock.tools.analysis.diagnose.findings.phrases import (
     format_since_time,
-    list_pods_with_recorded_status,
     quote_excerpt,
 )
 from interlock.tools.analysis.diagnose.findings.signal_findings import (
@@ -298,20 +297,6 @@ def _find_crash_onset_moments(
     return list_pod_onset_moments(context, pod) or only_termination
 
 
-def describe_no_crash_loops(context: DiagnosisContext) -> str:
-    """Return the message that no pod is in a crash loop, or an empty string if no pod has a recorded status."""
-    pods, missing_status_note = list_pods_with_recorded_status(context)
-    stable_count = sum(
-        pod.is_healthy or all(container.waiting != _BACKOFF_REASON for container in pod.containers)
-        for pod in pods
-    )
-    return (
-        f"no crash loop: {stable_count} of {len(pods)} pods are not in {_BACKOFF_REASON}, not currently restarting{missing_status_note}"
-        if pods
-        else ""
-    )
-
-
 def build_crash_loop_brief(finding: Finding) -> Brief:
     exit_code, step = finding.facts["code"], "read the container's log from before the crash"
     log_clause = f": {quote_excerpt(finding.facts['said'], 120)}" if finding.facts.get("said") else ""
@@ -342,7 +327,6 @@ def build_crash_loop_brief(finding: Finding) -> Brief:
 CHECK = Check(
     find_crash_loops,
     build_crash_loop_brief,
-    describe_healthy=describe_no_crash_loops,
     symptom=Symptom.CRASH,
     remedy=RemedyKind.INVESTIGATE,
     traits=Trait.POD_FAULT | Trait.STOPS_WORK | Trait.FIX_REPLACES_PODS | Trait.ENDS_WHEN_READY,

@@ -28,7 +28,6 @@ from interlock.tools.analysis.diagnose.findings.log_findings import (
     build_log_finding,
     group_matching_log_lines,
 )
-from interlock.tools.analysis.diagnose.findings.phrases import build_log_all_clear
 from interlock.tools.analysis.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.analysis.diagnose.inputs.engines import detect_server_engine
 from interlock.tools.analysis.diagnose.log_lines import WorkloadLogLine
@@ -160,7 +159,6 @@ def build_refused_credential_brief(finding: Finding) -> Brief:
 CHECK = Check(
     find_refused_credentials,
     build_refused_credential_brief,
-    describe_healthy=build_log_all_clear("no expired token in logs"),
     symptom=Symptom.REFUSED,
     remedy=RemedyKind.RENEW_CREDENTIAL,
     traits=Trait.LOGGED,

@@ -88,12 +88,6 @@ def _build_cronjob_note_statements(ref: ObjectRef, cronjob: KubeObject) -> tuple
     return (Statement(f"{ref} says {quote_excerpt(note)}", (build_get_object_call(ref),)),) if note else ()
 
 
-def describe_no_late_cronjobs(context: DiagnosisContext) -> str:
-    """Return the message that no CronJob is late, or an empty string if there are no CronJobs."""
-    cronjobs = context.list_objects("cronjobs")
-    return f"no late CronJob: {len(cronjobs)} CronJobs were read" if cronjobs else ""
-
-
 def build_late_cronjob_brief(finding: Finding) -> Brief:
     if finding.facts["key"] == "suspended":
         note = finding.facts["note"]
@@ -107,7 +101,6 @@ def build_late_cronjob_brief(finding: Finding) -> Brief:
 CHECK = Check(
     find_late_cronjobs,
     build_late_cronjob_brief,
-    describe_healthy=describe_no_late_cronjobs,
     symptom=Symptom.JOB_LATE,
     remedy=RemedyKind.INVESTIGATE,
     traits=Trait.STOPS_WORK,

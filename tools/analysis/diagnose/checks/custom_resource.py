@@ -116,16 +116,9 @@ def _find_last_child_event(context: DiagnosisContext, ref: ObjectRef, known_mess
     return None
 
 
-def describe_no_unready_resources(context: DiagnosisContext) -> str:
-    """Return the message that no custom resource is unready, or an empty string if none were read."""
-    resources = list_custom_resources(context)
-    return f"no custom resource says that it is not ready: {len(resources)} were read" if resources else ""
-
-
 CHECK = Check(
     find_unready_custom_resources,
     build_brief_from_facts,
-    describe_healthy=describe_no_unready_resources,
     symptom=Symptom.NOT_READY,
     remedy=RemedyKind.INVESTIGATE,
 )

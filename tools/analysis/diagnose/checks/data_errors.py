@@ -21,7 +21,6 @@ from interlock.tools.analysis.diagnose.findings.log_findings import (
     group_matching_log_lines,
 )
 from interlock.tools.analysis.diagnose.findings.phrases import (
-    build_log_all_clear,
     excerpt_text_around_match,
     extract_error_text,
     quote_excerpt,
@@ -89,7 +88,6 @@ def build_data_error_brief(finding: Finding) -> Brief:
 CHECK = Check(
     find_input_data_errors,
     build_data_error_brief,
-    describe_healthy=build_log_all_clear("no parse, schema or validation error in logs"),
     symptom=Symptom.BAD_INPUT,
     remedy=RemedyKind.FIX_DATA,
     traits=Trait.LOGGED | Trait.UNSPECIFIC,

@@ -21,7 +21,6 @@ from interlock.tools.analysis.diagnose.findings.log_findings import (
     build_log_finding,
     group_matching_log_lines,
 )
-from interlock.tools.analysis.diagnose.findings.phrases import build_log_all_clear
 from interlock.tools.analysis.diagnose.findings.workload_state import has_all_pods_ready
 from interlock.tools.analysis.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.analysis.diagnose.inputs.engines import (
@@ -104,7 +103,6 @@ def build_refused_statement_brief(finding: Finding) -> Brief:
 CHECK = Check(
     find_refused_database_statements,
     build_refused_statement_brief,
-    describe_healthy=build_log_all_clear("no statement refused by a database in logs"),
     symptom=Symptom.REFUSED,
     remedy=RemedyKind.FIX_DATA,
     traits=Trait.LOGGED,

@@ -24,7 +24,6 @@ from interlock.tools.analysis.diagnose.findings.log_findings import (
     build_log_finding,
     group_matching_log_lines,
 )
-from interlock.tools.analysis.diagnose.findings.phrases import build_log_all_clear
 from interlock.tools.analysis.diagnose.findings.stopped_errors import has_stopped_logging_errors
 from interlock.tools.analysis.diagnose.inputs.container_logs import DNS_WORKLOAD_PREFIXES
 from interlock.tools.analysis.diagnose.inputs.context import DiagnosisContext
@@ -256,7 +255,6 @@ def build_dns_failure_brief(finding: Finding) -> Brief:
 CHECK = Check(
     find_dns_failures,
     build_dns_failure_brief,
-    describe_healthy=build_log_all_clear("no DNS failure in logs"),
     symptom=Symptom.UNREACHABLE,
     remedy=RemedyKind.FIX_CONFIG,
     traits=Trait.LOGGED,

@@ -101,14 +101,6 @@ def _mentions_no_work_done(line: WorkloadLogLine) -> bool:
     return bool(_ZERO_COUNT_PATTERN.search(line.body)) and not _HARMLESS_PATTERN.search(line.body)
 
 
-def describe_no_empty_runs(context: DiagnosisContext) -> str:
-    """Return the message that the last CronJob runs were like the previous ones, or an empty string if no
-    runs were compared.
-    """
-    count = sum(1 for _ in iter_latest_successful_cronjob_runs(context))
-    return f"no empty run: the last runs of {count} CronJobs went like those before" if count else ""
-
-
 def build_empty_run_brief(finding: Finding) -> Brief:
     return Brief(
         f"succeeded, but did not do its work: it logged {quote_excerpt(finding.facts['said'], 110)}",
@@ -119,7 +111,6 @@ def build_empty_run_brief(finding: Finding) -> Brief:
 CHECK = Check(
     find_empty_cronjob_runs,
     build_empty_run_brief,
-    describe_healthy=describe_no_empty_runs,
     symptom=Symptom.STALE_DATA,
     remedy=RemedyKind.INVESTIGATE,
 )

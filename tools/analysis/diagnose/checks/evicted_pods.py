@@ -17,7 +17,6 @@ from datetime import datetime
 from interlock.core.clusters.objects import ObjectRef
 from interlock.core.text.linear_regex import compile_linear
 from interlock.tools.analysis.diagnose.check import Check, Trait
-from interlock.tools.analysis.diagnose.findings.phrases import format_target_names_suffix
 from interlock.tools.analysis.diagnose.findings.signal_findings import (
     build_signal_finding,
     group_matching_signals,
@@ -105,17 +104,6 @@ def _is_any_node_still_evicting(context: DiagnosisContext) -> bool:
     )
 
 
-def describe_no_evictions(context: DiagnosisContext) -> str:
-    """Return the message that no pod was evicted, or an empty string if no target pod has a phase."""
-    pods = [pod for pod in context.target_pods if pod.phase]
-    not_evicted_count = sum(pod.raw.get_text("status", "reason") != "Evicted" for pod in pods)
-    return (
-        f"no eviction{format_target_names_suffix(context)}: {not_evicted_count} of {len(pods)} pods were not evicted"
-        if pods
-        else ""
-    )
-
-
 def build_eviction_brief(finding: Finding) -> Brief:
     resource = finding.facts["resource"]
     reason_clause = f": the node is low on {resource}" if resource else ""
@@ -128,7 +116,6 @@ def build_eviction_brief(finding: Finding) -> Brief:
 CHECK = Check(
     find_evicted_pods,
     build_eviction_brief,
-    describe_healthy=describe_no_evictions,
     symptom=Symptom.EVICTED,
     remedy=RemedyKind.REPAIR_NODE,
     traits=Trait.POD_FAULT | Trait.STOPS_WORK,

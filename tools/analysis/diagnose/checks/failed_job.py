@@ -100,15 +100,6 @@ def _find_next_job_success_time(
     return min(completion_times, default=None)
 
 
-def describe_no_failed_jobs(context: DiagnosisContext) -> str:
-    """Return the message that no Job has failed, or an empty string if no Jobs were read."""
-    if not context.can_read_kind("jobs"):
-        return ""
-    jobs = context.list_objects("jobs")
-    not_failed_count = sum(not job.has_condition("Failed") for job in jobs)
-    return f"no failed Job: {not_failed_count} of {len(jobs)} Jobs have not failed" if jobs else ""
-
-
 def build_failed_job_brief(finding: Finding) -> Brief:
     reason = finding.facts["reason"]
     problem = "has a failed Job" if finding.workload.kind == "CronJob" else "fails"
@@ -118,7 +109,6 @@ def build_failed_job_brief(finding: Finding) -> Brief:
 CHECK = Check(
     find_failed_jobs,
     build_failed_job_brief,
-    describe_healthy=describe_no_failed_jobs,
     symptom=Symptom.JOB_FAILED,
     remedy=RemedyKind.INVESTIGATE,
     traits=Trait.STOPS_WORK,

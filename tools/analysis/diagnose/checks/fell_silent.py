@@ -125,14 +125,6 @@ def _is_other_workload_still_logging(context: DiagnosisContext, history: LogHist
     return False
 
 
-def describe_no_silent_workloads(context: DiagnosisContext) -> str:
-    """Return the message that no workload has stopped logging, or an empty string if no log histories were
-    read.
-    """
-    count = len(context.histories)
-    return f"no workload fell silent: the logs of {count} were read" if count else ""
-
-
 def build_silent_workload_brief(finding: Finding) -> Brief:
     return Brief(finding.facts["what"], "see what it waits for, then restart it")
 
@@ -140,7 +132,6 @@ def build_silent_workload_brief(finding: Finding) -> Brief:
 CHECK = Check(
     find_silent_workloads,
     build_silent_workload_brief,
-    describe_healthy=describe_no_silent_workloads,
     symptom=Symptom.STALLED,
     remedy=RemedyKind.RESTART,
 )

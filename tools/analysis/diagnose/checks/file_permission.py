@@ -19,7 +19,6 @@ from interlock.tools.analysis.diagnose.findings.log_findings import (
     build_log_finding,
     group_matching_log_lines,
 )
-from interlock.tools.analysis.diagnose.findings.phrases import build_log_all_clear
 from interlock.tools.analysis.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.analysis.diagnose.inputs.log_line_group import LogLineGroup
 from interlock.tools.analysis.diagnose.inputs.views import Container, Pod
@@ -105,7 +104,6 @@ def build_file_permission_brief(finding: Finding) -> Brief:
 CHECK = Check(
     find_file_permission_errors,
     build_file_permission_brief,
-    describe_healthy=build_log_all_clear("no refused file in logs"),
     symptom=Symptom.REFUSED,
     remedy=RemedyKind.FIX_CONFIG,
     traits=Trait.LOGGED,

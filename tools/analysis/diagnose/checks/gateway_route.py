@@ -1,6 +1,6 @@
 """Routes of the Gateway API that their Gateway does not accept, or that lead to no Service.
 
-Detects: HTTPRoutes with a parent that says Accepted False or ResolvedRefs False, and Gateways that are not programmed.
+Detects: a Gateway, one of its listeners or a route's parent that is not accepted, resolved or programmed, or is in conflict.
 Source: Gateway API docs, "HTTPRoute", RouteParentStatus; GatewayStatus.
 Severity: critical
 Fix: what the message of the condition says: a listener, a grant or the name of a backend.
@@ -22,36 +22,40 @@ from interlock.tools.analysis.diagnose.findings.object_findings import (
 )
 from interlock.tools.analysis.diagnose.findings.phrases import quote_excerpt
 from interlock.tools.analysis.diagnose.inputs.context import DiagnosisContext
-from interlock.tools.analysis.diagnose.model import Finding
+from interlock.tools.analysis.diagnose.model import Finding, Statement
 from interlock.tools.analysis.diagnose.problem import RemedyKind, Symptom
+from interlock.tools.sources.kubernetes.related.conditions import GATEWAY_API_GROUP, iter_placed_conditions
 
-_GATEWAY_API_GROUP = "gateway.networking.k8s.io"
+_RESOURCES = ("httproutes", "gateways")
+_FAILING_STATUS_BY_TYPE = {
+    **dict.fromkeys(("Accepted", "ResolvedRefs", "Programmed"), "False"),
+    **dict.fromkeys(("Conflicted", "PartiallyInvalid"), "True"),
+}
 
 
 def find_gateway_route_errors(context: DiagnosisContext) -> Iterator[Finding]:
-    """Yield findings for HTTPRoutes that their Gateway refuses, and for Gateways that do not serve."""
-    for route in context.list_optional_objects(f"httproutes.{_GATEWAY_API_GROUP}"):
-        for parent in route.get_children("status", "parents"):
-            false_condition = _find_false_condition(parent, "Accepted", "ResolvedRefs")
-            if false_condition:
-                gateway_name = parent.get_text("parentRef", "name")
-                yield _build_gateway_route_finding(
-                    context, route, f"is refused by Gateway {gateway_name}", false_condition
+    """Yield a finding for the first failing condition of each route and Gateway, with the others as details."""
+    for resource_name in _RESOURCES:
+        for resource in context.list_optional_objects(f"{resource_name}.{GATEWAY_API_GROUP}"):
+            failures = [
+                (place, condition)
+                for place, condition in iter_placed_conditions(resource)
+                if _FAILING_STATUS_BY_TYPE.get(condition.get_text("type")) == condition.get_text("status")
+            ]
+            if not failures:
+                continue
+            (place, condition), *others = failures
+            problem = f"is refused by {place}"
+            if resource_name == "gateways":
+                problem = f"has a fault on {place}" if place else "does not serve"
+            details = (
+                Statement(
+                    f"{resource}, {other_place or 'itself'}: {quote_excerpt(other.get_text('message'), 160)}"
                 )
-                break
-    for gateway in context.list_optional_objects(f"gateways.{_GATEWAY_API_GROUP}"):
-        false_condition = _find_false_condition(gateway.get_child("status"), "Accepted", "Programmed")
-        if false_condition:
-            yield _build_gateway_route_finding(context, gateway, "does not serve", false_condition)
-
-
-def _find_false_condition(status: JsonView, *condition_types: str) -> JsonView | None:
-    conditions = [
-        condition
-        for condition in status.get_children("conditions")
-        if condition.get_text("type") in condition_types
-    ]
-    return next((condition for condition in conditions if condition.get_text("status") == "False"), None)
+                for other_place, other in others
+                if other.get_text("message") not in ("", condition.get_text("message"))
+            )
+            yield _build_gateway_route_finding(context, resource, problem, condition).with_details(*details)
 
 
 def _build_gateway_route_finding(

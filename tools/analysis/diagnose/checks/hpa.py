@@ -131,23 +131,6 @@ def _find_autoscaler_condition_problems(context: DiagnosisContext) -> Iterator[F
                           moments=build_condition_timeline_entry(ref, active_condition))  # fmt: skip
 
 
-def describe_passed_autoscaler_check(context: DiagnosisContext) -> str:
-    """Return the all-clear message with the number of autoscalers, or '' if there are none.
-
-    Only autoscalers that have a ScalingLimited condition are counted.
-    """
-    autoscalers = [
-        autoscaler
-        for autoscaler in context.list_objects("horizontalpodautoscalers")
-        if autoscaler.get_condition("ScalingLimited")
-    ]
-    return (
-        f"no autoscaler is at its maximum or without metrics: {len(autoscalers)} were read"
-        if autoscalers
-        else ""
-    )
-
-
 def build_autoscaler_brief(finding: Finding) -> Brief:
     """Return the summary and next step for an autoscaler that is at its maximum or has no metrics."""
     if finding.facts["key"] == "limited":
@@ -158,7 +141,6 @@ def build_autoscaler_brief(finding: Finding) -> Brief:
 CHECK = Check(
     find_autoscaler_problems,
     build_autoscaler_brief,
-    describe_healthy=describe_passed_autoscaler_check,
     symptom=Symptom.AUTOSCALING,
     remedy=RemedyKind.SCALE,
 )

@@ -64,8 +64,10 @@ def list_utilization_target_resources(hpa: KubeObject) -> list[str]:
 def _find_container_without_request(pod: Pod, resource: str) -> str:
     """Return the name of the first container that does not request the resource, or ''.
 
-    A limit without a request also counts as a request.
+    A limit without a request also counts as a request, and so does an amount of the whole pod.
     """
+    if get_container_amount(pod.spec, f"requests.{resource}"):
+        return ""
     for container in pod.raw.get_children("spec", "containers"):
         if not get_container_amount(container, f"requests.{resource}"):
             return container.get_text("name")

@@ -18,7 +18,6 @@ from interlock.core.text.linear_regex import Pattern, compile_linear, compile_wh
 from interlock.tools.analysis.diagnose.check import Check, Trait
 from interlock.tools.analysis.diagnose.findings.event_state import classify_signal_state
 from interlock.tools.analysis.diagnose.findings.phrases import (
-    build_waiting_all_clear,
     excerpt_text_around_match,
     quote_excerpt,
 )
@@ -169,9 +168,6 @@ def build_image_pull_brief(finding: Finding) -> Brief:
 CHECK = Check(
     find_image_pull_failures,
     build_image_pull_brief,
-    describe_healthy=build_waiting_all_clear(
-        "no image pull failure", _WAITING_REASON_PATTERN, "started their image"
-    ),
     symptom=Symptom.IMAGE_PULL,
     remedy=RemedyKind.FIX_IMAGE,
     traits=Trait.POD_FAULT | Trait.STOPS_WORK | Trait.FIX_REPLACES_PODS,

@@ -60,19 +60,9 @@ def find_rejected_immutable_field_changes(context: DiagnosisContext) -> Iterator
         )
 
 
-def describe_passed_immutable_field_check(context: DiagnosisContext) -> str:
-    """Return the all-clear message with the number of events that were read, or '' if there are none."""
-    return (
-        f"no change was refused for an immutable field: {len(context.events)} events were read"
-        if context.events
-        else ""
-    )
-
-
 CHECK = Check(
     find_rejected_immutable_field_changes,
     build_brief_from_facts,
-    describe_healthy=describe_passed_immutable_field_check,
     symptom=Symptom.ROLLOUT_STUCK,
     remedy=RemedyKind.FIX_CONFIG,
 )

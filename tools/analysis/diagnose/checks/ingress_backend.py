@@ -81,16 +81,9 @@ def _build_broken_backend_finding(
     )
 
 
-def describe_passed_ingress_backend_check(context: DiagnosisContext) -> str:
-    """Return the all-clear message with the number of Ingresses that were read, or '' if there are none."""
-    ingresses = context.list_optional_objects("ingresses")
-    return f"every Ingress leads to a port of a Service: {len(ingresses)} were read" if ingresses else ""
-
-
 CHECK = Check(
     find_broken_ingress_backends,
     build_brief_from_facts,
-    describe_healthy=describe_passed_ingress_backend_check,
     symptom=Symptom.ROUTING,
     remedy=RemedyKind.FIX_CONFIG,
 )

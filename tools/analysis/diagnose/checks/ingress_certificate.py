@@ -67,24 +67,9 @@ def find_missing_ingress_tls_secrets(context: DiagnosisContext) -> Iterator[Find
             yield replace(finding, facts={**finding.facts, "fresh": "no"}) if is_long_standing else finding
 
 
-def describe_passed_ingress_tls_check(context: DiagnosisContext) -> str:
-    """Return the all-clear message with the number of Ingresses that use TLS, or '' if there are none."""
-    tls_ingresses = [
-        ingress
-        for ingress in context.list_optional_objects("ingresses")
-        if ingress.get_children("spec", "tls")
-    ]
-    return (
-        f"no Ingress lacks the Secret of its certificate: {len(tls_ingresses)} use TLS"
-        if tls_ingresses
-        else ""
-    )
-
-
 CHECK = Check(
     find_missing_ingress_tls_secrets,
     build_brief_from_facts,
-    describe_healthy=describe_passed_ingress_tls_check,
     symptom=Symptom.CERTIFICATE,
     remedy=RemedyKind.CREATE_OBJECT,
 )

@@ -46,24 +46,9 @@ def find_ingresses_with_missing_class(context: DiagnosisContext) -> Iterator[Fin
         yield build_object_finding("ingress_class", build_ref(ingress), problem, next_step, workload=workload)
 
 
-def describe_passed_ingress_class_check(context: DiagnosisContext) -> str:
-    """Return the all-clear message with the number of Ingresses that name a class, or '' if there are none."""
-    ingresses_with_class = [
-        ingress
-        for ingress in context.list_optional_objects("ingresses")
-        if ingress.get_text("spec", "ingressClassName")
-    ]
-    return (
-        f"every IngressClass that is named exists: {len(ingresses_with_class)} Ingresses name one"
-        if ingresses_with_class
-        else ""
-    )
-
-
 CHECK = Check(
     find_ingresses_with_missing_class,
     build_brief_from_facts,
-    describe_healthy=describe_passed_ingress_class_check,
     symptom=Symptom.ROUTING,
     remedy=RemedyKind.FIX_CONFIG,
 )

@@ -17,7 +17,6 @@ from interlock.core.clusters.objects import ObjectRef
 from interlock.core.clusters.pod_template import list_config_references
 from interlock.core.text.linear_regex import Match, compile_linear
 from interlock.tools.analysis.diagnose.check import Check, Trait, cache_findings_per_context
-from interlock.tools.analysis.diagnose.findings.phrases import list_pods_with_recorded_status
 from interlock.tools.analysis.diagnose.findings.signal_findings import (
     build_signal_finding,
     group_matching_signals,
@@ -125,22 +124,6 @@ def _find_missing_pod_references(context: DiagnosisContext, pod: Pod) -> Iterato
             )  # fmt: skip
 
 
-def describe_passed_missing_reference_check(context: DiagnosisContext) -> str:
-    """Return the all-clear message with the number of pods that do not wait for configuration, or '' if there
-    are no pods to count.
-    """
-    pods, unrecorded_note = list_pods_with_recorded_status(context)
-    configured_count = sum(
-        pod.is_healthy or not any("ConfigError" in container.waiting for container in pod.containers)
-        for pod in pods
-    )
-    return (
-        f"no missing reference: {configured_count} of {len(pods)} pods do not wait for configuration{unrecorded_note}"
-        if pods
-        else ""
-    )
-
-
 def build_missing_reference_brief(finding: Finding) -> Brief:
     """Return the summary and next step for a missing ConfigMap, Secret, key or ServiceAccount."""
     missing_object = finding.facts["missing"]
@@ -155,7 +138,6 @@ def build_missing_reference_brief(finding: Finding) -> Brief:
 CHECK = Check(
     find_missing_references,
     build_missing_reference_brief,
-    describe_healthy=describe_passed_missing_reference_check,
     symptom=Symptom.CANNOT_START,
     remedy=RemedyKind.CREATE_OBJECT,
     traits=Trait.POD_FAULT | Trait.STOPS_WORK,

@@ -26,7 +26,6 @@ from interlock.tools.analysis.diagnose.findings.log_findings import (
     group_matching_log_lines,
 )
 from interlock.tools.analysis.diagnose.findings.phrases import (
-    build_log_all_clear,
     excerpt_text_around_match,
     extract_error_text,
     quote_excerpt,
@@ -124,7 +123,6 @@ def _suggest_setting_fix(finding: Finding) -> str:
 CHECK = Check(
     find_logged_configuration_errors,
     build_missing_setting_brief,
-    describe_healthy=build_log_all_clear("no missing setting or refused credential in logs"),
     symptom=Symptom.MISCONFIGURED,
     remedy=RemedyKind.FIX_CONFIG,
     traits=Trait.LOGGED,

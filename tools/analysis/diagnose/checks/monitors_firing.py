@@ -62,16 +62,6 @@ def _list_namespaces_if_all_empty(context: DiagnosisContext) -> tuple[str, ...]:
     return namespaces if pods_were_read and not context.pods and not context.workloads else ()
 
 
-def describe_healthy_monitors(context: DiagnosisContext) -> str:
-    """Return the all-clear message with the number of monitors if all of them are OK, otherwise ''."""
-    if not context.monitors:
-        return ""
-    ok_count = sum(monitor.state == "ok" for monitor in context.monitors)
-    return (
-        f"monitors are OK: {ok_count} of {len(context.monitors)}" if ok_count == len(context.monitors) else ""
-    )
-
-
 def build_firing_monitor_brief(finding: Finding) -> Brief:
     """Return the summary and next step for a firing monitor."""
     suppression = finding.facts.get("suppression")
@@ -84,7 +74,6 @@ def build_firing_monitor_brief(finding: Finding) -> Brief:
 CHECK = Check(
     find_firing_monitors,
     build_firing_monitor_brief,
-    describe_healthy=describe_healthy_monitors,
     symptom=Symptom.ALERT,
     remedy=RemedyKind.INVESTIGATE,
 )

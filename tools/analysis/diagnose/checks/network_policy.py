@@ -29,7 +29,6 @@ from interlock.core.text.linear_regex import compile_linear
 from interlock.core.text.wording import format_name_list
 from interlock.tools.analysis.diagnose.check import Check
 from interlock.tools.analysis.diagnose.checks import connection_failure
-from interlock.tools.analysis.diagnose.findings.phrases import format_target_names_suffix
 from interlock.tools.analysis.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.analysis.diagnose.inputs.views import Pod
 from interlock.tools.analysis.diagnose.model import Brief, Finding, Statement, build_get_object_call
@@ -202,16 +201,6 @@ def _format_label_selector(selector: JsonView) -> list[str]:
     return [" and ".join(terms)] if terms else []
 
 
-def describe_passed_network_policy_check(context: DiagnosisContext) -> str:
-    """Return the all-clear message with the number of peers that were checked, or '' if there are none."""
-    peer_count = sum(len(failure.peers) for failure in connection_failure.find_call_timeouts(context))
-    return (
-        f"no NetworkPolicy blocks a peer{format_target_names_suffix(context)}: {peer_count} peers were looked at"
-        if peer_count
-        else ""
-    )
-
-
 _IDENTITY_LABEL_PATTERN = compile_linear(r"\b(?:app|name|component|instance|k8s-app|service)(?:=| In )")
 
 
@@ -238,7 +227,6 @@ def build_network_policy_brief(finding: Finding) -> Brief:
 CHECK = Check(
     find_blocking_network_policies,
     build_network_policy_brief,
-    describe_healthy=describe_passed_network_policy_check,
     symptom=Symptom.UNREACHABLE,
     remedy=RemedyKind.FIX_CONFIG,
 )

@@ -24,7 +24,7 @@ from interlock.tools.analysis.diagnose.findings.log_findings import (
     build_log_finding,
     group_matching_log_lines,
 )
-from interlock.tools.analysis.diagnose.findings.phrases import build_log_all_clear, quote_excerpt
+from interlock.tools.analysis.diagnose.findings.phrases import quote_excerpt
 from interlock.tools.analysis.diagnose.findings.producers import STALE_DATA_PATTERN
 from interlock.tools.analysis.diagnose.findings.usual_errors import is_stray_not_found_request
 from interlock.tools.analysis.diagnose.inputs.context import DiagnosisContext
@@ -154,7 +154,6 @@ def build_new_warning_brief(finding: Finding) -> Brief:
 CHECK = Check(
     find_new_log_warnings,
     build_new_warning_brief,
-    describe_healthy=build_log_all_clear("no new kind of warning in logs"),
     symptom=Symptom.LOG_ERROR,
     remedy=RemedyKind.INVESTIGATE,
     traits=Trait.LOGGED | Trait.UNSPECIFIC,

@@ -109,18 +109,6 @@ def _build_zero_count_finding(workload: ObjectRef, drop: CountDrop) -> Finding:
     )  # fmt: skip
 
 
-def describe_passed_zero_count_check(context: DiagnosisContext) -> str:
-    """Return the all-clear message with the number of workloads whose logs were read, or '' if there are
-    none.
-    """
-    workload_count = len(context.histories)
-    return (
-        f"no count of work fell to 0: the logs of {workload_count} workloads were read"
-        if workload_count
-        else ""
-    )
-
-
 def build_zero_count_brief(finding: Finding) -> Brief:
     """Return the summary and next step for a count that fell to 0."""
     return Brief(finding.facts["what"], "look at what comes in")
@@ -129,7 +117,6 @@ def build_zero_count_brief(finding: Finding) -> Brief:
 CHECK = Check(
     find_counts_dropped_to_zero,
     build_zero_count_brief,
-    describe_healthy=describe_passed_zero_count_check,
     symptom=Symptom.STALE_DATA,
     remedy=RemedyKind.INVESTIGATE,
 )

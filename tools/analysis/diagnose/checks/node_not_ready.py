@@ -146,20 +146,6 @@ def _infer_not_ready_nodes_from_events(context: DiagnosisContext) -> Iterator[Fi
                       moments=build_first_event_timeline_entry([event]))  # fmt: skip
 
 
-def describe_ready_node_count(context: DiagnosisContext) -> str:
-    """Return a message that says how many nodes are Ready, or '' if there are no nodes."""
-    nodes = context.list_objects("nodes")
-    ready_count = sum(node.has_condition("Ready") for node in nodes)
-    if not nodes:
-        return ""
-    nodes_label = "nodes of the pods in question" if context.has_partial_node_list else "nodes"
-    return (
-        f"all {ready_count} {nodes_label} are Ready"
-        if ready_count == len(nodes)
-        else f"{ready_count} of {len(nodes)} {nodes_label} are Ready"
-    )
-
-
 def build_node_not_ready_brief(finding: Finding) -> Brief:
     """Return the summary and next step for a node that is not Ready."""
     condition_message = finding.facts.get("why", "").strip("[].")
@@ -179,7 +165,6 @@ def build_node_not_ready_brief(finding: Finding) -> Brief:
 CHECK = Check(
     find_not_ready_nodes,
     build_node_not_ready_brief,
-    describe_healthy=describe_ready_node_count,
     symptom=Symptom.NODE_DOWN,
     remedy=RemedyKind.REPAIR_NODE,
 )

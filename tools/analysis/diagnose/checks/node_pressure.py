@@ -32,7 +32,6 @@ from interlock.tools.analysis.diagnose.model import (
 )
 from interlock.tools.analysis.diagnose.problem import RemedyKind, Symptom
 
-_PRESSURE_CONDITIONS = ("MemoryPressure", "DiskPressure", "PIDPressure")
 PROBLEM_CONDITIONS = ("MemoryPressure", "DiskPressure", "PIDPressure", "NetworkUnavailable")
 
 _PROBLEM_AND_STEP_BY_PRESSURE = {
@@ -117,22 +116,6 @@ def _find_node_system_oom_kills(context: DiagnosisContext) -> Iterator[Finding]:
             )  # fmt: skip
 
 
-def describe_passed_node_pressure_check(context: DiagnosisContext) -> str:
-    """Return the all-clear message if there are nodes and all report no pressure, otherwise ''."""
-    nodes = context.list_objects("nodes")
-    healthy_count = sum(
-        all(
-            node.get_condition(condition_type).get_text("status") == "False"
-            for condition_type in _PRESSURE_CONDITIONS
-        )
-        and node.get_condition("NetworkUnavailable").get_text("status") in ("", "False")
-        for node in nodes
-    )
-    if not nodes or healthy_count < len(nodes):
-        return ""
-    return f"no node pressure: {healthy_count} of {len(nodes)} nodes report no pressure"
-
-
 def build_node_pressure_brief(finding: Finding) -> Brief:
     """Return the summary and next step that fit the kind of node pressure."""
     problem, next_step = _PROBLEM_AND_STEP_BY_PRESSURE[finding.facts["pressure"]]
@@ -144,7 +127,6 @@ def build_node_pressure_brief(finding: Finding) -> Brief:
 CHECK = Check(
     find_nodes_under_pressure,
     build_node_pressure_brief,
-    describe_healthy=describe_passed_node_pressure_check,
     symptom=Symptom.NODE_PRESSURE,
     remedy=RemedyKind.REPAIR_NODE,
 )

@@ -1,7 +1,7 @@
 """Containers killed because they reached their memory limit.
 
 Detects: `reason: OOMKilled` of a present or past termination, the same words in events and messages, and the kernel's
-own lines in logs; names the limit when the spec or the log tells it.
+own lines in logs; names the limit in force, also the pod's, and a resize that waits.
 Source: Kubernetes API, ContainerStateTerminated.reason; kernel log `Memory cgroup out of memory: Killed process`.
 Severity: critical
 Fix: raise the memory limit, or find the leak.
@@ -14,13 +14,13 @@ from __future__ import annotations
 from collections.abc import Iterator
 from datetime import timedelta
 
+from interlock.core.clusters.rules.pod_resources import describe_waiting_resize
 from interlock.core.text.linear_regex import compile_whole_word_pattern
 from interlock.core.text.wording import format_count
 from interlock.tools.analysis.diagnose.check import Check, Trait
 from interlock.tools.analysis.diagnose.findings.onset import list_pod_onset_moments
 from interlock.tools.analysis.diagnose.findings.phrases import (
     excerpt_text_around_match,
-    list_pods_with_recorded_status,
     quote_excerpt,
 )
 from interlock.tools.analysis.diagnose.findings.terminations import Termination, find_last_termination
@@ -78,11 +78,13 @@ def _build_oom_kill_finding(
     text = f"Container {container.name} of {pod.ref} was OOMKilled{exit_code_text}"
     state: State = "recovered" if is_container_stable(context, container) else "active"
     first_kill_moments = _find_first_oom_kill_moments(context, pod, container, termination)
+    wanted_limit = container.waiting_memory_limit
+    resize = describe_waiting_resize(pod.raw, wanted_limit) if wanted_limit else ""
     return Finding(
         "oom_killed", "resource_exhaustion", pod.ref, pod.workload, Statement(text, (termination.evidence_call,)),
         state, since=min((moment.at for moment in first_kill_moments), default=None), until=container.running_since if state == "recovered" else None,
         details=tuple(_iter_oom_kill_details(context, pod, container)), moments=tuple(dict.fromkeys((*first_kill_moments, *build_termination_timeline_entry(pod.ref, container.name, termination)))),
-        facts={"key": container.name, "container": container.name, "limit": container.memory_limit, "node": pod.node,
+        facts={"key": container.name, "container": container.name, "limit": container.memory_limit, "node": pod.node, "resize": resize,
                "hash": pod.template_hash, "again": str(container.restart_count) if state == "active" and container.running else "",
                "memory": f"memory limit {container.memory_limit}" if container.memory_limit else "memory"},
     )  # fmt: skip
@@ -125,34 +127,20 @@ def _find_first_oom_kill_moments(
     return (*list_pod_onset_moments(context, pod), *single_kill_moments)
 
 
-def describe_passed_oom_kill_check(context: DiagnosisContext) -> str:
-    """Return the all-clear message with the number of pods that were not OOM-killed, or '' if there are no
-    pods to count.
-    """
-    pods, unrecorded_note = list_pods_with_recorded_status(context)
-    not_killed_count = sum(
-        not _has_possible_termination_evidence(context, pod)
-        or not any(
-            (termination := find_last_termination(context, pod, container)) and termination.is_oom_kill
-            for container in pod.containers
-        )
-        for pod in pods
-    )
-    return f"not OOMKilled: {not_killed_count} of {len(pods)} pods{unrecorded_note}" if pods else ""
-
-
 def build_oom_kill_brief(finding: Finding) -> Brief:
     """Return the summary and next step for an OOM-killed container."""
     limit, restart_count = finding.facts["limit"], finding.facts["again"]
     limit_text = f" at its limit of {limit}" if limit else ""
     restarts_text = f" time and again ({restart_count} restarts)" if int(restart_count or 0) > 1 else ""
-    return Brief(f"is killed for memory{limit_text}{restarts_text}", "raise the memory limit")
+    problem = f"is killed for memory{limit_text}{restarts_text}"
+    if resize := finding.facts.get("resize"):
+        return Brief(f"{problem}; {resize}", "look at why the resize waits", remedy=RemedyKind.INVESTIGATE)
+    return Brief(problem, "raise the memory limit")
 
 
 CHECK = Check(
     find_oom_killed_containers,
     build_oom_kill_brief,
-    describe_healthy=describe_passed_oom_kill_check,
     symptom=Symptom.OOM_KILLED,
     remedy=RemedyKind.SET_RESOURCES,
     traits=Trait.POD_FAULT | Trait.STOPS_WORK | Trait.FIX_REPLACES_PODS | Trait.ENDS_WHEN_READY,

@@ -23,7 +23,6 @@ from interlock.tools.analysis.diagnose.findings.phrases import quote_excerpt, re
 from interlock.tools.analysis.diagnose.findings.scheduling import (
     is_control_plane_node,
     iter_unschedulable_pod_findings,
-    summarize_scheduled_pods,
 )
 from interlock.tools.analysis.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.analysis.diagnose.inputs.views import Pod
@@ -119,11 +118,6 @@ def _add_cordoned_nodes_to_finding(finding: Finding, nodes: Sequence[KubeObject]
     return finding.with_facts(cordoned=format_name_list([ref.name for ref in refs]), note=node_note)
 
 
-def describe_passed_pod_placement_check(context: DiagnosisContext) -> str:
-    """Return the all-clear message that no pod waits because of a selector, an affinity or a taint."""
-    return summarize_scheduled_pods(context, "no pod waits for a selector, an affinity or a taint")
-
-
 def build_pod_placement_brief(finding: Finding) -> Brief:
     """Return the summary and next step for a pod that cordoned nodes, taints or placement rules block."""
     cordoned_names = finding.facts.get("cordoned")
@@ -159,7 +153,6 @@ def build_pod_placement_brief(finding: Finding) -> Brief:
 CHECK = Check(
     find_pods_blocked_by_placement_rules,
     build_pod_placement_brief,
-    describe_healthy=describe_passed_pod_placement_check,
     symptom=Symptom.UNSCHEDULABLE,
     remedy=RemedyKind.FIX_CONFIG,
     traits=Trait.POD_FAULT | Trait.STOPS_WORK | Trait.FIX_REPLACES_PODS,

@@ -28,7 +28,6 @@ from interlock.tools.analysis.diagnose.check import Check, Trait
 from interlock.tools.analysis.diagnose.findings.scheduling import (
     is_control_plane_node,
     iter_unschedulable_pod_findings,
-    summarize_scheduled_pods,
 )
 from interlock.tools.analysis.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.analysis.diagnose.inputs.names import infer_pod_workload
@@ -109,11 +108,6 @@ def _add_resource_holders_to_finding(finding: Finding, usage: ResourceHolders | 
     return detailed_finding.with_facts(holders=usage.holders_text, closed=format_name_list(usage.closed))
 
 
-def describe_passed_pending_resources_check(context: DiagnosisContext) -> str:
-    """Return the all-clear message that no pod waits for CPU or memory."""
-    return summarize_scheduled_pods(context, "no pod waits for cpu or memory")
-
-
 def build_pending_resources_brief(finding: Finding) -> Brief:
     """Return the summary and next step for a pod for which no node has enough resources."""
     resource = finding.facts["resource"]
@@ -137,7 +131,6 @@ def build_pending_resources_brief(finding: Finding) -> Brief:
 CHECK = Check(
     find_pods_pending_for_resources,
     build_pending_resources_brief,
-    describe_healthy=describe_passed_pending_resources_check,
     symptom=Symptom.UNSCHEDULABLE,
     remedy=RemedyKind.ADD_CAPACITY,
     traits=Trait.POD_FAULT | Trait.STOPS_WORK | Trait.FIX_REPLACES_PODS,

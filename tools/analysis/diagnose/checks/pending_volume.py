@@ -17,7 +17,6 @@ from interlock.core.clusters.objects import ObjectRef
 from interlock.core.clusters.pod_template import list_claim_names
 from interlock.core.text.linear_regex import compile_linear, compile_whole_word_pattern
 from interlock.tools.analysis.diagnose.check import Check, Trait
-from interlock.tools.analysis.diagnose.findings.phrases import format_target_names_suffix
 from interlock.tools.analysis.diagnose.findings.signal_findings import (
     SignalGroup,
     build_signal_finding,
@@ -87,19 +86,6 @@ def _build_unbound_pvc_finding(context: DiagnosisContext, group: SignalGroup) ->
     return claim_finding if workload is None else claim_finding.with_workload(workload)
 
 
-def describe_passed_pending_volume_check(context: DiagnosisContext) -> str:
-    """Return the all-clear message if there are PersistentVolumeClaims and all are Bound, otherwise ''."""
-    if not context.can_read_kind("persistentvolumeclaims"):
-        return ""
-    claims = context.list_objects("persistentvolumeclaims")
-    bound_count = sum(claim.get_text("status", "phase") == "Bound" for claim in claims)
-    return (
-        f"no pod waits for a volume{format_target_names_suffix(context)}: {bound_count} of {len(claims)} claims are Bound"
-        if claims and bound_count == len(claims)
-        else ""
-    )
-
-
 def build_pending_volume_brief(finding: Finding) -> Brief:
     """Return the summary and next step for an unbound PersistentVolumeClaim or a pod that waits for a volume."""
     claim = finding.facts["claim"]
@@ -113,7 +99,6 @@ def build_pending_volume_brief(finding: Finding) -> Brief:
 CHECK = Check(
     find_pending_volumes,
     build_pending_volume_brief,
-    describe_healthy=describe_passed_pending_volume_check,
     symptom=Symptom.VOLUME,
     remedy=RemedyKind.INVESTIGATE,
     traits=Trait.POD_FAULT | Trait.STOPS_WORK,

@@ -50,13 +50,6 @@ def find_not_ready_pods(context: DiagnosisContext) -> Iterator[Finding]:
             )  # fmt: skip
 
 
-def describe_passed_pod_readiness_check(context: DiagnosisContext) -> str:
-    """Return the all-clear message if there are live pods and all are Ready, otherwise ''."""
-    pods = context.live_target_pods
-    ready_count = sum(pod.ready for pod in pods)
-    return f"{ready_count} of {len(pods)} pods are Ready" if pods and ready_count == len(pods) else ""
-
-
 def build_pods_not_ready_brief(finding: Finding) -> Brief:
     """Return the summary and next step for pods that are not Ready."""
     return Brief("has pods that are not Ready", "read the events and the log of its pods")
@@ -65,7 +58,6 @@ def build_pods_not_ready_brief(finding: Finding) -> Brief:
 CHECK = Check(
     find_not_ready_pods,
     build_pods_not_ready_brief,
-    describe_healthy=describe_passed_pod_readiness_check,
     symptom=Symptom.NOT_READY,
     remedy=RemedyKind.INVESTIGATE,
     traits=Trait.ENDS_WHEN_READY,

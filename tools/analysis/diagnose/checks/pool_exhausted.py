@@ -25,7 +25,6 @@ from interlock.tools.analysis.diagnose.findings.log_findings import (
     build_log_finding,
     group_matching_log_lines,
 )
-from interlock.tools.analysis.diagnose.findings.phrases import build_log_all_clear
 from interlock.tools.analysis.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.analysis.diagnose.inputs.log_line_group import LogLineGroup
 from interlock.tools.analysis.diagnose.log_lines import WorkloadLogLine
@@ -114,7 +113,6 @@ def build_pool_exhausted_brief(finding: Finding) -> Brief:
 CHECK = Check(
     find_exhausted_pools,
     build_pool_exhausted_brief,
-    describe_healthy=build_log_all_clear("no exhausted pool in logs"),
     symptom=Symptom.SATURATED,
     remedy=RemedyKind.FIX_CONFIG,
     traits=Trait.LOGGED,

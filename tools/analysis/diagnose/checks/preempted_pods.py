@@ -16,7 +16,6 @@ from interlock.core.clusters.objects import KubeObject, ObjectRef
 from interlock.core.errors import InterlockError
 from interlock.core.text.linear_regex import compile_linear
 from interlock.tools.analysis.diagnose.check import Check, Trait
-from interlock.tools.analysis.diagnose.findings.phrases import build_event_all_clear
 from interlock.tools.analysis.diagnose.findings.signal_findings import (
     SignalGroup,
     build_signal_finding,
@@ -118,7 +117,6 @@ def build_preemption_brief(finding: Finding) -> Brief:
 CHECK = Check(
     find_preempted_pods,
     build_preemption_brief,
-    describe_healthy=build_event_all_clear("no pod was preempted"),
     symptom=Symptom.EVICTED,
     remedy=RemedyKind.ADD_CAPACITY,
     traits=Trait.POD_FAULT,

@@ -161,17 +161,6 @@ def _describe_http_probe_settings(
             )
 
 
-def describe_passed_probe_check(context: DiagnosisContext) -> str:
-    """Return the all-clear message if there are live pods and all are Ready, otherwise ''."""
-    pods = context.live_target_pods
-    ready_count = sum(pod.ready for pod in pods)
-    return (
-        f"no failing probe now: {ready_count} of {len(pods)} pods are Ready"
-        if pods and ready_count == len(pods)
-        else ""
-    )
-
-
 def build_failing_probe_brief(finding: Finding) -> Brief:
     """Return the summary and next step for a failing probe."""
     probe_type = finding.facts["probe"]
@@ -195,7 +184,6 @@ def build_failing_probe_brief(finding: Finding) -> Brief:
 CHECK = Check(
     find_failing_probes,
     build_failing_probe_brief,
-    describe_healthy=describe_passed_probe_check,
     symptom=Symptom.NOT_READY,
     remedy=RemedyKind.FIX_CONFIG,
     traits=Trait.POD_FAULT | Trait.FIX_REPLACES_PODS,

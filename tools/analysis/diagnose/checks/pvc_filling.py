@@ -21,7 +21,6 @@ from interlock.tools.analysis.diagnose.findings.log_findings import (
     build_log_finding,
     group_matching_log_lines,
 )
-from interlock.tools.analysis.diagnose.findings.phrases import build_log_all_clear
 from interlock.tools.analysis.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.analysis.diagnose.inputs.log_line_group import LogLineGroup
 from interlock.tools.analysis.diagnose.log_lines import WorkloadLogLine
@@ -111,7 +110,6 @@ def build_full_disk_brief(finding: Finding) -> Brief:
 CHECK = Check(
     find_full_disks,
     build_full_disk_brief,
-    describe_healthy=build_log_all_clear("no full disk in logs"),
     symptom=Symptom.DISK_FULL,
     remedy=RemedyKind.FREE_SPACE,
     traits=Trait.LOGGED,

@@ -18,7 +18,6 @@ from interlock.tools.analysis.diagnose.findings.log_findings import (
     build_log_finding,
     group_matching_log_lines,
 )
-from interlock.tools.analysis.diagnose.findings.phrases import build_log_all_clear
 from interlock.tools.analysis.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.analysis.diagnose.model import Brief, Finding
 from interlock.tools.analysis.diagnose.problem import RemedyKind, Symptom
@@ -57,7 +56,6 @@ def build_full_queue_brief(finding: Finding) -> Brief:
 CHECK = Check(
     find_full_queues,
     build_full_queue_brief,
-    describe_healthy=build_log_all_clear("no full queue in logs"),
     symptom=Symptom.SATURATED,
     remedy=RemedyKind.SCALE,
     traits=Trait.LOGGED,

@@ -17,7 +17,6 @@ from dataclasses import replace
 from interlock.core.clusters.objects import ObjectRef
 from interlock.core.text.linear_regex import compile_linear
 from interlock.tools.analysis.diagnose.check import Check, Trait
-from interlock.tools.analysis.diagnose.findings.phrases import build_event_all_clear
 from interlock.tools.analysis.diagnose.findings.signal_findings import (
     SignalGroup,
     build_signal_finding,
@@ -123,7 +122,6 @@ def build_quota_exceeded_brief(finding: Finding) -> Brief:
 CHECK = Check(
     find_pods_rejected_by_quota,
     build_quota_exceeded_brief,
-    describe_healthy=build_event_all_clear("no pod was refused for a quota"),
     symptom=Symptom.NOT_CREATED,
     remedy=RemedyKind.ADD_CAPACITY,
     traits=Trait.POD_FAULT | Trait.FIX_REPLACES_PODS,

@@ -19,7 +19,6 @@ from interlock.core.text.linear_regex import compile_linear, compile_whole_word_
 from interlock.tools.analysis.diagnose.check import Check
 from interlock.tools.analysis.diagnose.findings.phrases import (
     excerpt_text_around_match,
-    format_target_names_suffix,
     quote_excerpt,
 )
 from interlock.tools.analysis.diagnose.findings.workload_state import has_all_pods_ready
@@ -94,15 +93,6 @@ def _find_rollback_in_events_or_logs(context: DiagnosisContext, ref: ObjectRef) 
     return None
 
 
-def describe_passed_recent_rollout_check(context: DiagnosisContext) -> str:
-    """Return the message that no pod template changed in the last 7 days, or '' if the ReplicaSets were not
-    read.
-    """
-    if not context.can_read_kind("replicasets"):
-        return ""
-    return f"no change of a pod template in the last 7 days{format_target_names_suffix(context)}: {len(context.replicasets)} ReplicaSets were read"
-
-
 def build_recent_rollout_brief(finding: Finding) -> Brief:
     """Return the summary of a rollout or rollback. It has no next step."""
     return Brief("was rolled back" if finding.facts.get("rollback") else "was changed by its last rollout")
@@ -111,7 +101,6 @@ def build_recent_rollout_brief(finding: Finding) -> Brief:
 CHECK = Check(
     find_recent_rollouts_and_rollbacks,
     build_recent_rollout_brief,
-    describe_healthy=describe_passed_recent_rollout_check,
     symptom=Symptom.NONE,
     remedy=RemedyKind.ROLLBACK,
 )

@@ -11,19 +11,15 @@ Elsewhere: k8sgpt deployment.go, daemonset.go; Popeye dp.go, sts.go (501), rs.go
 from __future__ import annotations
 
 from collections.abc import Iterator
-from itertools import islice
 
 from interlock.tools.analysis.diagnose.check import Check
 from interlock.tools.analysis.diagnose.findings.timeline_entries import build_condition_timeline_entry
 from interlock.tools.analysis.diagnose.findings.workload_state import (
-    has_all_pods_ready,
     read_ready_and_desired_counts,
 )
 from interlock.tools.analysis.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.analysis.diagnose.model import Brief, Finding, Statement, build_get_object_call
 from interlock.tools.analysis.diagnose.problem import RemedyKind, Symptom
-
-_MAX_LISTED_WORKLOADS = 4
 
 
 def find_workloads_missing_ready_replicas(context: DiagnosisContext) -> Iterator[Finding]:
@@ -46,20 +42,6 @@ def find_workloads_missing_ready_replicas(context: DiagnosisContext) -> Iterator
             )  # fmt: skip
 
 
-def describe_fully_ready_workloads(context: DiagnosisContext) -> str:
-    """Describe the replica counts of up to four fully ready workloads, or return '' if there are none.
-
-    If the user asked about certain workloads, only those count.
-    """
-    descriptions = (
-        f"{ref} has {replica_counts[0]} of {replica_counts[1]} replicas ready"
-        for ref in sorted(context.target_workloads or context.workloads)
-        if (replica_counts := read_ready_and_desired_counts(context, ref))
-        and has_all_pods_ready(context, ref)
-    )
-    return "; ".join(islice(descriptions, _MAX_LISTED_WORKLOADS))
-
-
 def build_replicas_mismatch_brief(finding: Finding) -> Brief:
     """Return the summary and next step for a workload with too few Ready pods."""
     return Brief("has fewer Ready pods than it wants", "read the events of its pods")
@@ -68,7 +50,6 @@ def build_replicas_mismatch_brief(finding: Finding) -> Brief:
 CHECK = Check(
     find_workloads_missing_ready_replicas,
     build_replicas_mismatch_brief,
-    describe_healthy=describe_fully_ready_workloads,
     symptom=Symptom.NOT_READY,
     remedy=RemedyKind.INVESTIGATE,
 )

@@ -27,4 +27,5 @@ CHECK = build_container_note_check(
     problem="that requests neither cpu nor memory",
     next_step="set requests that match its use",
     remedy=RemedyKind.SET_RESOURCES,
+    applies_to_pod=_has_no_requests_or_limits,
 )

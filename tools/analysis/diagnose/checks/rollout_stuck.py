@@ -132,24 +132,6 @@ def _build_stuck_rollout_finding(
     )  # fmt: skip
 
 
-def describe_passed_stuck_rollout_check(context: DiagnosisContext) -> str:
-    """Return the all-clear message with the number of Deployments within their progress deadline, or '' if
-    there are none to count.
-    """
-    deployments = [context.workloads[ref] for ref in sorted(context.target_workloads or context.workloads)
-                   if ref.kind == "Deployment" and ref in context.workloads
-                   and context.workloads[ref].get_condition("Progressing")]  # fmt: skip
-    stuck_count = sum(
-        deployment.get_condition("Progressing").get_text("reason") == "ProgressDeadlineExceeded"
-        for deployment in deployments
-    )
-    return (
-        f"no stuck rollout: {len(deployments) - stuck_count} of {len(deployments)} deployments are within their deadline"
-        if deployments
-        else ""
-    )
-
-
 def build_stuck_rollout_brief(finding: Finding) -> Brief:
     """Return the summary and next step for a stuck rollout."""
     return Brief("has a rollout that does not progress", "read the events of its new pods")
@@ -158,7 +140,6 @@ def build_stuck_rollout_brief(finding: Finding) -> Brief:
 CHECK = Check(
     find_stuck_rollouts,
     build_stuck_rollout_brief,
-    describe_healthy=describe_passed_stuck_rollout_check,
     symptom=Symptom.ROLLOUT_STUCK,
     remedy=RemedyKind.INVESTIGATE,
 )

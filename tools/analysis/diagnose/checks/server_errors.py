@@ -2,7 +2,7 @@
 
 Detects: lines of access logs (common log format, HAProxy, Gin, logfmt, JSON), counted by method and path over the
 last 15 minutes. Half of the answers must be errors. Before an all-clear, a fifth of all the statuses that a workload logs
-is enough, also without a path. Words behind the status are told as the reason.
+is enough, also without a path (Rails, Phoenix, gRPC). Words behind the status are told as the reason.
 Source: the Common Log Format of the W3C; RFC 9110, Server Error 5xx.
 Severity: critical
 Fix: read the errors of the program beside these requests.
@@ -16,13 +16,14 @@ from collections import defaultdict
 from collections.abc import Iterator
 from dataclasses import replace
 from functools import cache
-from itertools import takewhile
+from itertools import pairwise, takewhile
+from statistics import median
 
 from interlock.core.clusters.objects import ObjectRef
 from interlock.core.text.linear_regex import compile_linear
 from interlock.tools.analysis.diagnose.check import Check
 from interlock.tools.analysis.diagnose.findings.log_findings import build_log_finding
-from interlock.tools.analysis.diagnose.findings.phrases import format_target_names_suffix, quote_excerpt
+from interlock.tools.analysis.diagnose.findings.phrases import quote_excerpt
 from interlock.tools.analysis.diagnose.findings.timeline_entries import build_first_log_timeline_entry
 from interlock.tools.analysis.diagnose.findings.workload_state import RECENT_WINDOW, is_recent
 from interlock.tools.analysis.diagnose.inputs.context import DiagnosisContext
@@ -51,6 +52,7 @@ _STATUS_TEXT_PATTERN = compile_linear(
     r"(?:Internal Server Error|Service (?:Temporarily )?Unavailable)\W*(?:\d.*)?", ignore_case=True
 )
 _MIN_FAILURES = 3
+_MIN_STRAY_SECONDS, _STRAY_PAUSE_FACTOR = 120, 8
 _WINDOW_MINUTES = int(RECENT_WINDOW.total_seconds() // 60)
 
 
@@ -106,7 +108,7 @@ def _is_failed_warm_up_probe(context: DiagnosisContext, line: WorkloadLogLine, r
 
 
 def _build_server_error_finding(context: DiagnosisContext, failures: ServerFailures) -> Finding:
-    group = failures.group
+    group = replace(failures.group, lines=_drop_stray_failures(failures.group.lines))
     counts_text = f"{failures.failure_count} of {failures.response_count}"
     failure_share_text = f"{failures.status}: {counts_text} requests failed in the last {_WINDOW_MINUTES} min"
     text = f"{group.workload} answers {group.key} with {failure_share_text}"
@@ -125,6 +127,20 @@ def _build_server_error_finding(context: DiagnosisContext, failures: ServerFailu
             finding, since=failure_lines[0].at, moments=build_first_log_timeline_entry(failure_lines)
         ).with_facts(reason=reason)
     return finding
+
+
+def _drop_stray_failures(lines: tuple[WorkloadLogLine, ...]) -> tuple[WorkloadLogLine, ...]:
+    """Drop the first few failures if an unusually long pause follows them, so that they do not date the rest."""
+    pauses = [
+        (later.at - earlier.at).total_seconds()
+        for earlier, later in pairwise(lines)
+        if earlier.at and later.at
+    ]
+    if len(pauses) < max(len(lines) - 1, _MIN_FAILURES):
+        return lines
+    long_pause = max(_MIN_STRAY_SECONDS, _STRAY_PAUSE_FACTOR * median(pauses))
+    starts = (index for index, pause in enumerate(pauses[:_MIN_FAILURES], 1) if pause > long_pause)
+    return lines[max(starts, default=0) :]
 
 
 def _extract_logged_error_reason(line: WorkloadLogLine) -> str:
@@ -171,16 +187,6 @@ def _mask_ids_in_path(path: str) -> str:
     )
 
 
-def describe_passed_server_error_check(context: DiagnosisContext) -> str:
-    """Return the all-clear message with the number of requests that were read, or '' if there are none."""
-    request_count = sum(1 for _ in _iter_recent_requests(context))
-    return (
-        f"no request answered with 5xx most of the time{format_target_names_suffix(context)}: {request_count} requests were read"
-        if request_count
-        else ""
-    )
-
-
 def build_server_error_brief(finding: Finding) -> Brief:
     """Return the summary and next step for an endpoint that returns 5xx.
 
@@ -201,7 +207,6 @@ def build_server_error_brief(finding: Finding) -> Brief:
 CHECK = Check(
     find_endpoints_returning_5xx,
     build_server_error_brief,
-    describe_healthy=describe_passed_server_error_check,
     symptom=Symptom.REQUEST_ERRORS,
     remedy=RemedyKind.INVESTIGATE,
 )

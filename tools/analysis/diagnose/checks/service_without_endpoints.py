@@ -23,7 +23,6 @@ from interlock.core.text.wording import format_name_list, truncate_words_with_el
 from interlock.tools.analysis.diagnose.check import Check, cache_findings_per_context
 from interlock.tools.analysis.diagnose.checks import connection_failure
 from interlock.tools.analysis.diagnose.findings.phrases import (
-    format_target_names_suffix,
     quote_excerpt,
     read_note_annotation,
 )
@@ -364,21 +363,6 @@ def _build_no_endpoints_finding(
     )  # fmt: skip
 
 
-def describe_passed_service_endpoints_check(context: DiagnosisContext) -> str:
-    """Return the all-clear message with the number of Services that have a Ready pod, or '' if there are
-    none.
-    """
-    services_with_selector = [
-        ref for ref, service in context.services.items() if service.get_string_map("spec", "selector")
-    ]
-    ready_service_count = sum(
-        any(pod.ready for pod in context.list_service_pods(ref)) for ref in services_with_selector
-    )
-    if not services_with_selector or not ready_service_count:
-        return ""
-    return f"no Service without endpoints{format_target_names_suffix(context)}: {ready_service_count} of {len(services_with_selector)} Services have a Ready pod"
-
-
 def build_no_endpoints_brief(finding: Finding) -> Brief:
     """Return the summary and next step that fit the reason why the Service has no working endpoint."""
     selector, port, scaled_down_name = (
@@ -414,7 +398,6 @@ def build_no_endpoints_brief(finding: Finding) -> Brief:
 CHECK = Check(
     find_services_without_endpoints,
     build_no_endpoints_brief,
-    describe_healthy=describe_passed_service_endpoints_check,
     symptom=Symptom.ROUTING,
     remedy=RemedyKind.FIX_CONFIG,
 )

@@ -159,18 +159,6 @@ def _build_slowdown_finding(
     )  # fmt: skip
 
 
-def describe_passed_slowdown_check(context: DiagnosisContext) -> str:
-    """Return the all-clear message with the number of workloads whose logs were read, or '' if there are
-    none.
-    """
-    workload_count = len(context.histories)
-    return (
-        f"no work that takes longer than hours ago: the logs of {workload_count} workloads were read"
-        if workload_count
-        else ""
-    )
-
-
 def build_slowdown_brief(finding: Finding) -> Brief:
     """Return the summary and next step for work that takes longer and longer."""
     growing_number_name = finding.facts["along"]
@@ -185,7 +173,6 @@ def build_slowdown_brief(finding: Finding) -> Brief:
 CHECK = Check(
     find_growing_logged_durations,
     build_slowdown_brief,
-    describe_healthy=describe_passed_slowdown_check,
     symptom=Symptom.SLOW,
     remedy=RemedyKind.INVESTIGATE,
 )

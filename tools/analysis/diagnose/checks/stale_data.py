@@ -20,7 +20,6 @@ from interlock.tools.analysis.diagnose.findings.log_findings import (
     group_matching_log_lines,
 )
 from interlock.tools.analysis.diagnose.findings.phrases import (
-    build_log_all_clear,
     extract_error_text,
     quote_excerpt,
 )
@@ -84,7 +83,6 @@ def build_stale_data_brief(finding: Finding) -> Brief:
 CHECK = Check(
     find_stale_data_warnings,
     build_stale_data_brief,
-    describe_healthy=build_log_all_clear("no old data in logs"),
     symptom=Symptom.STALE_DATA,
     remedy=RemedyKind.INVESTIGATE,
 )

@@ -19,7 +19,6 @@ from interlock.tools.analysis.diagnose.findings.log_findings import (
     build_log_finding,
     group_matching_log_lines,
 )
-from interlock.tools.analysis.diagnose.findings.phrases import build_log_all_clear
 from interlock.tools.analysis.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.analysis.diagnose.inputs.log_line_group import LogLineGroup
 from interlock.tools.analysis.diagnose.log_lines import WorkloadLogLine
@@ -92,7 +91,6 @@ def build_disabled_feature_brief(finding: Finding) -> Brief:
 CHECK = Check(
     find_disabled_feature_refusals,
     build_disabled_feature_brief,
-    describe_healthy=build_log_all_clear("no feature switched off in logs"),
     symptom=Symptom.MISCONFIGURED,
     remedy=RemedyKind.FIX_CONFIG,
     traits=Trait.LOGGED,

@@ -49,22 +49,6 @@ def find_firing_usage_monitors(context: DiagnosisContext) -> Iterator[Finding]:
             )  # fmt: skip
 
 
-def describe_healthy_usage_monitors(context: DiagnosisContext) -> str:
-    """Return the message that all CPU and memory monitors are OK, or '' if there are none or one is not OK."""
-    usage_monitors = [
-        candidate
-        for candidate in context.monitors or ()
-        if _RESOURCE_PATTERN.search(candidate.name_and_query)
-        and _USAGE_PATTERN.search(candidate.name_and_query)
-    ]
-    ok_count = sum(monitor.state == "ok" for monitor in usage_monitors)
-    return (
-        f"monitors of cpu and memory are OK: {ok_count} of {len(usage_monitors)}"
-        if usage_monitors and ok_count == len(usage_monitors)
-        else ""
-    )
-
-
 def build_resource_limit_brief(finding: Finding) -> Brief:
     """Return the summary, which names the exhausted resource, and the next step."""
     resource = finding.facts["resource"]
@@ -74,7 +58,6 @@ def build_resource_limit_brief(finding: Finding) -> Brief:
 CHECK = Check(
     find_firing_usage_monitors,
     build_resource_limit_brief,
-    describe_healthy=describe_healthy_usage_monitors,
     symptom=Symptom.SATURATED,
     remedy=RemedyKind.SET_RESOURCES,
 )

@@ -67,7 +67,6 @@ def build_usual_errors_brief(finding: Finding) -> Brief:
 CHECK = Check(
     yield_no_findings,
     build_usual_errors_brief,
-    describe_healthy=describe_harmless_errors,
     symptom=Symptom.NONE,
     remedy=RemedyKind.INVESTIGATE,
 )

@@ -18,7 +18,6 @@ from interlock.tools.analysis.diagnose.findings.log_findings import (
     build_log_finding,
     group_matching_log_lines,
 )
-from interlock.tools.analysis.diagnose.findings.phrases import build_log_all_clear
 from interlock.tools.analysis.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.analysis.diagnose.model import Brief, Finding
 from interlock.tools.analysis.diagnose.problem import RemedyKind, Symptom
@@ -41,7 +40,6 @@ def build_readonly_filesystem_brief(finding: Finding) -> Brief:
 CHECK = Check(
     find_readonly_filesystem_errors,
     build_readonly_filesystem_brief,
-    describe_healthy=build_log_all_clear("no read-only filesystem in logs"),
     symptom=Symptom.VOLUME,
     remedy=RemedyKind.FIX_CONFIG,
     traits=Trait.LOGGED,

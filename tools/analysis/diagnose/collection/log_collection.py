@@ -25,6 +25,7 @@ from interlock.tools.analysis.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.analysis.diagnose.inputs.dependencies import iter_referenced_services
 from interlock.tools.analysis.diagnose.inputs.missing_target import report_missing_target
 from interlock.tools.analysis.diagnose.inputs.names import extract_possible_object_names
+from interlock.tools.analysis.diagnose.inputs.neighbours import iter_configured_services
 from interlock.tools.analysis.diagnose.inputs.views import Pod
 from interlock.tools.analysis.diagnose.log_lines import (
     MAX_LINE_LENGTH,
@@ -81,6 +82,8 @@ def collect_diagnosis_logs(diagnosis_context: DiagnosisContext, context: Context
         _add_referenced_dependencies(diagnosis_context)
         if (len(diagnosis_context.namespaces), len(read_pods)) == counts_before:
             break
+    if _add_broken_dependencies(diagnosis_context):
+        merge_log_lines(read_relevant_pod_logs(diagnosis_context, read_pods))
     if ingress_lines := read_ingress_controller_logs(diagnosis_context, read_pods):
         merge_log_lines(ingress_lines)
     if listen_lines := list(read_listen_address_lines(diagnosis_context)):
@@ -102,6 +105,20 @@ def _add_referenced_dependencies(context: DiagnosisContext) -> None:
         is_within_limit = len(context.namespaces) < _MAX_NAMESPACES or namespace in context.namespaces
         if is_within_limit and context.add_namespace(namespace):
             context.dependencies |= _resolve_service_workloads(context, namespace, name)
+
+
+def _add_broken_dependencies(context: DiagnosisContext) -> bool:
+    """Examine what the requested namespaces use in others and has pods that are not ready. Return if there is any."""
+    if context.targets or context.scope.alert or context.is_target_missing or not context.scope.namespaces:
+        return False
+    for service in list(iter_configured_services(context)):
+        is_broken = service.fault or not all(pod.has_condition("Ready") for pod in service.pods)
+        namespace = service.ref.namespace
+        if is_broken and namespace not in context.scope.namespaces and context.add_namespace(namespace):
+            workloads = _resolve_service_workloads(context, namespace, service.ref.name)
+            context.dependencies |= workloads
+            context.broken_dependencies |= dict.fromkeys((service.ref, *workloads), service.origin)
+    return bool(context.broken_dependencies)
 
 
 def _resolve_service_workloads(context: DiagnosisContext, namespace: str, name: str) -> set[ObjectRef]:

@@ -12,7 +12,7 @@ from interlock.tools.analysis.diagnose.findings.log_findings import (
     group_matching_log_lines,
 )
 from interlock.tools.analysis.diagnose.findings.object_findings import build_brief_from_facts
-from interlock.tools.analysis.diagnose.findings.phrases import build_log_all_clear, quote_excerpt
+from interlock.tools.analysis.diagnose.findings.phrases import quote_excerpt
 from interlock.tools.analysis.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.analysis.diagnose.log_lines import WorkloadLogLine
 from interlock.tools.analysis.diagnose.model import Category, Finding, Statement
@@ -57,7 +57,6 @@ def build_log_pattern_check(
     return Check(
         find_log_pattern_matches,
         build_brief_from_facts,
-        describe_healthy=build_log_all_clear(f"no {check_id.replace('_', ' ')} in logs"),
         pattern=pattern,
         symptom=symptom,
         remedy=remedy,

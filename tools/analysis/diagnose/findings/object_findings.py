@@ -81,7 +81,12 @@ def find_workload_by_similar_name(context: DiagnosisContext, namespace: str, *na
 
 
 def build_container_note_check(
-    check_id: str, is_affected: Callable[[JsonView], bool], problem: str, next_step: str, remedy: RemedyKind
+    check_id: str,
+    is_affected: Callable[[JsonView], bool],
+    problem: str,
+    next_step: str,
+    remedy: RemedyKind,
+    applies_to_pod: Callable[[JsonView], bool] = bool,
 ) -> Check:
     """Build a check that notes each affected container in the pod templates of the requested workloads.
 
@@ -90,8 +95,10 @@ def build_container_note_check(
 
     def find_affected_containers(context: DiagnosisContext) -> Iterator[Finding]:
         for ref in sorted(context.target_workloads & context.workloads.keys()):
-            containers = context.workloads[ref].get_children("spec", "template", "spec", "containers")
-            for container in filter(is_affected, containers):
+            pod_spec = context.workloads[ref].get_child("spec", "template", "spec")
+            for container in filter(
+                is_affected, pod_spec.get_children("containers") if applies_to_pod(pod_spec) else ()
+            ):
                 name = container.get_text("name")
                 text = f"has a container {name} {problem}"
                 yield build_object_finding(

@@ -5,7 +5,7 @@ The output is short and true to its source.
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable
+from collections.abc import Iterable
 from datetime import datetime
 
 from interlock.core.clock import format_time
@@ -75,55 +75,6 @@ def list_pods_with_recorded_status(context: DiagnosisContext) -> tuple[list[Pod]
         if unrecorded_count
         else "",
     )
-
-
-def build_waiting_all_clear(
-    claim: str, reason_pattern: Pattern, outcome: str
-) -> Callable[[DiagnosisContext], str]:
-    """Build a check's `describe_healthy`. It counts the pods past Pending that do not wait for such a reason."""
-
-    def describe_started_pods(context: DiagnosisContext) -> str:
-        recorded_pods, unrecorded_note = list_pods_with_recorded_status(context)
-        pods = [pod for pod in recorded_pods if pod.phase != "Pending"]
-        count = sum(
-            pod.is_healthy
-            or not any(reason_pattern.search(container.waiting) for container in pod.containers)
-            for pod in pods
-        )
-        return f"{claim}: {count} of {len(pods)} pods {outcome}{unrecorded_note}" if pods else ""
-
-    return describe_started_pods
-
-
-def format_target_names_suffix(context: DiagnosisContext) -> str:
-    """Return ` of NAMES` for up to three target workloads, else ` in NAMESPACES` for up to four, else ''."""
-    workloads = sorted(context.target_workloads)
-    if workloads:
-        return " of " + ", ".join(map(str, workloads[:3]))
-    return " in " + ", ".join(context.namespaces[:4]) if context.namespaces else ""
-
-
-def build_log_all_clear(claim: str) -> Callable[[DiagnosisContext], str]:
-    """Build a check's `describe_healthy`. It makes the claim only if lines of the examined namespaces were read."""
-
-    def describe_read_lines(context: DiagnosisContext) -> str:
-        namespaces = {"", *context.namespaces}
-        if not any(line.namespace in namespaces or not context.namespaces for line in context.lines):
-            return ""
-        return f"{claim}{format_target_names_suffix(context)}: {len(context.lines)} lines were read"
-
-    return describe_read_lines
-
-
-def build_event_all_clear(claim: str) -> Callable[[DiagnosisContext], str]:
-    """Build a check's `describe_healthy`. It makes the claim only if events were read."""
-
-    def describe_read_events(context: DiagnosisContext) -> str:
-        if not context.can_read_kind("events") or not context.events:
-            return ""
-        return f"{claim}{format_target_names_suffix(context)}: {len(context.events)} events were read"
-
-    return describe_read_events
 
 
 def excerpt_text_around_match(text: str, pattern: Pattern, trailing_length: int = 90) -> str:

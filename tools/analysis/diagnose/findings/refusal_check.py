@@ -18,7 +18,7 @@ from interlock.tools.analysis.diagnose.findings.log_findings import (
     group_matching_log_lines,
 )
 from interlock.tools.analysis.diagnose.findings.object_findings import build_brief_from_facts
-from interlock.tools.analysis.diagnose.findings.phrases import build_log_all_clear, quote_excerpt
+from interlock.tools.analysis.diagnose.findings.phrases import quote_excerpt
 from interlock.tools.analysis.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.analysis.diagnose.inputs.hosts import HOST_REGEX
 from interlock.tools.analysis.diagnose.inputs.log_line_group import LogLineGroup
@@ -149,7 +149,6 @@ def build_provider_refusal_check(
     return Check(
         find_provider_refusals,
         build_brief_from_facts,
-        describe_healthy=build_log_all_clear(f"no {check_id.replace('_', ' ')} in logs"),
         pattern=refusal,
         symptom=Symptom.REFUSED,
         remedy=remedy,

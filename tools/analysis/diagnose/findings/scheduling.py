@@ -9,7 +9,6 @@ from collections.abc import Iterator
 
 from interlock.core.clusters.objects import KubeObject, ObjectRef
 from interlock.core.text.linear_regex import Pattern, compile_linear
-from interlock.core.text.wording import format_count
 from interlock.tools.analysis.diagnose.findings.event_state import classify_signal_state, is_event_resolved
 from interlock.tools.analysis.diagnose.findings.phrases import quote_excerpt
 from interlock.tools.analysis.diagnose.findings.timeline_entries import (
@@ -123,19 +122,3 @@ def is_control_plane_node(node: KubeObject) -> bool:
     roles = {key.rpartition("/")[2] for key in node.labels if key.startswith("node-role.kubernetes.io/")}
     roles.add(node.labels.get("kubernetes.io/role", ""))
     return bool(roles & {"control-plane", "master"}) and "worker" not in roles
-
-
-def summarize_scheduled_pods(context: DiagnosisContext, prefix: str) -> str:
-    """Return `prefix` followed by the number of target pods that are on a node, or '' if none is."""
-    pods = context.live_target_pods
-    scheduled_count = sum(bool(pod.node) for pod in pods)
-    pending_count = sum(pod.phase == "Pending" and not pod.node for pod in pods)
-    unknown_count = len(pods) - scheduled_count - pending_count
-    unknown_note = (
-        f"; the node of {format_count(unknown_count, 'more pod')} is not recorded" if unknown_count else ""
-    )
-    return (
-        f"{prefix}: {scheduled_count} of {scheduled_count + pending_count} pods are placed on a node{unknown_note}"
-        if scheduled_count
-        else ""
-    )

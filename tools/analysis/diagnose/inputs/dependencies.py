@@ -162,13 +162,13 @@ def list_hosts_in_errors(context: Observations, caller: ObjectRef) -> list[tuple
             dict.fromkeys(
                 host_and_port
                 for text in dict.fromkeys(error_texts)
-                for host_and_port in _iter_hosts_in_log_line(context, text, caller)
+                for host_and_port in iter_hosts_in_log_line(context, text, caller)
             )
         )
     return hosts_by_caller[caller]
 
 
-def _iter_hosts_in_log_line(context: Observations, text: str, caller: ObjectRef) -> Iterator[tuple[str, str]]:
+def iter_hosts_in_log_line(context: Observations, text: str, caller: ObjectRef) -> Iterator[tuple[str, str]]:
     called_address = extract_called_host_and_port(text)
     if called_address[0]:
         yield called_address

@@ -214,7 +214,7 @@ class ObjectLists:
                     "cluster",
                     "budget",
                     f"earlier revisions in {len(self.namespaces_without_history)} namespaces whose "
-                    "pods are all healthy; name one to read them",
+                    "pods are all ready; name one to read them",
                 )
             )
         return [*self.limits, *kind_messages]

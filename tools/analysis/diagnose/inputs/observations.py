@@ -34,6 +34,8 @@ class Observations(ObjectGraph):
     """The log history over several hours, for each workload whose history was read."""
     monitors: tuple[MonitorView, ...] | None = None
     dependencies: set[ObjectRef] = field(default_factory=set)
+    broken_dependencies: dict[ObjectRef, str] = field(default_factory=dict)
+    """The Services and workloads outside the requested namespaces that lack ready pods, each with its setting."""
 
     @cached_property
     def _lines_by_pod(self) -> dict[tuple[str, str], list[WorkloadLogLine]]:
@@ -218,6 +220,12 @@ class Observations(ObjectGraph):
             for workload in self.list_service_workloads(ref)
         }
         return frozenset(named_workloads | service_workloads)
+
+    def is_in_question(self, workload: ObjectRef) -> bool:
+        """Return whether the question is about this workload, its namespace or the whole cluster."""
+        if self.targets:
+            return workload in self.target_workloads
+        return not self.scope.namespaces or workload.namespace in self.scope.namespaces
 
     @cached_property
     def target_pods(self) -> tuple[Pod, ...]:

@@ -2,7 +2,8 @@
 
 It takes over a fifth of a workload's responses, or over half of one pod's. A line is a response if it is an
 access log line, or has a status field and a path. Without a path, it needs an HTTP method or a word such as
-"request", and no full URL. A field named only `code` needs both a method and a path.
+"request", and no full URL. A field named only `code` needs both a method and a path. The last
+line that Rails or Phoenix log for a request is a response too, and so is a gRPC code.
 """
 
 from __future__ import annotations
@@ -21,10 +22,15 @@ from interlock.tools.sources.logs.access_lines import HTTP_METHOD_PATTERN, parse
 
 STATUS_PATTERN = compile_linear(
     r'(?:(?:status(?:[_.]?code)?|(?:response|http)[_.]?code|(?P<bare_code>\bcode))"?(?:=|: ?)"?|HTTP/[\d.]+" )'
-    r'(?P<status>[1-5]\d\d)(?:[\s",;}]|$)',
+    r'(?P<status>[1-5]\d\d)(?:[\s",;}]|$)'
+    r"|\b(?:Completed|Sent) (?P<summary_status>[1-5]\d\d) (?:[a-z_' -]{2,32} )?in \d"
+    r'|\bgrpc[._]code"?(?:=|: ?)"?(?P<grpc_code>[a-z_]{2,20})',
     ignore_case=True,
 )
-"""Matches a number that may be a status. `_is_own_response` decides whether it is one."""
+"""Matches what may be a status. `_is_own_response` decides whether a bare number is one."""
+_GRPC_SERVER_FAULTS = ("unknown", "deadlineexceeded", "unimplemented", "internal", "unavailable", "dataloss")
+"""The codes that google.rpc.Code maps to a 5xx status."""
+_GRPC_CLIENT_PATTERN = compile_linear(r'(?:grpc\.component|span\.kind)"?(?:=|: ?)"?client')
 _PATH_FIELD_PATTERN = compile_linear(r'(?:path|uri|url|route)"?(?:=|: ?)"?/', ignore_case=True)
 _REQUEST_WORD_PATTERN = compile_linear(r"\b(?:request|req|res|http)(?:\b|_)", ignore_case=True)
 _MIN_WORKLOAD_SHARE = 0.2
@@ -81,14 +87,20 @@ def find_server_failures(
 def _list_responses(lines: Sequence[WorkloadLogLine]) -> list[_Response]:
     """Return the responses that the workload gave, or none if no line can be a failure."""
     matches = list(LineBlocks([line.text for line in lines]).iter_matching_lines(STATUS_PATTERN))
-    if not any(match["status"].startswith("5") for _, match in matches):
+    statuses = [match["status"] or match["summary_status"] or match["grpc_code"] for _, match in matches]
+    if not any(map(_is_server_fault, statuses)):
         return []
     return [
-        (lines[index], match["status"])
-        for index, match in matches
-        if _is_own_response(lines[index].text, is_bare_code=bool(match["bare_code"]))
+        (lines[index], status)
+        for (index, match), status in zip(matches, statuses, strict=True)
+        if (not match["status"] or _is_own_response(lines[index].text, is_bare_code=bool(match["bare_code"])))
         and not PROBE_REQUEST_PATTERN.search(lines[index].text)
+        and not _GRPC_CLIENT_PATTERN.search(lines[index].text)
     ]
+
+
+def _is_server_fault(status: str) -> bool:
+    return status.startswith("5") or status.lower().replace("_", "") in _GRPC_SERVER_FAULTS
 
 
 def _is_own_response(text: str, *, is_bare_code: bool) -> bool:
@@ -104,7 +116,7 @@ def _is_own_response(text: str, *, is_bare_code: bool) -> bool:
 
 
 def _select_failures(responses: Sequence[_Response]) -> list[_Response]:
-    return [(line, status) for line, status in responses if status.startswith("5")]
+    return [(line, status) for line, status in responses if _is_server_fault(status)]
 
 
 def _has_lasting_failures(responses: Sequence[_Response], line_count: int, min_share: float) -> bool:

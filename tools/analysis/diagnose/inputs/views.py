@@ -5,7 +5,7 @@ A field that a recording lacks gives an empty value, never an error.
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from datetime import datetime
 from functools import cached_property
 
@@ -13,7 +13,9 @@ from pydantic import JsonValue
 
 from interlock.core.clusters.objects import KubeObject, ObjectRef
 from interlock.core.clusters.pod_template import map_container_ports
+from interlock.core.clusters.quantities import parse_quantity
 from interlock.core.clusters.rules.events import get_first_event_time, get_last_event_time
+from interlock.core.clusters.rules.pod_resources import get_limit_in_force
 from interlock.core.formats.json_view import JsonView
 
 
@@ -24,6 +26,7 @@ class Container:
     spec: JsonView
     status: JsonView
     is_init: bool = False
+    pod: JsonView = field(default_factory=lambda: JsonView({}), repr=False, compare=False)
 
     @cached_property
     def name(self) -> str:
@@ -72,10 +75,25 @@ class Container:
             "lastState", "terminated"
         )
 
+    def get_limit(self, resource: str) -> str:
+        """Return the limit in force: the container's own, or else that of its whole pod, or ''."""
+        pod_spec, pod_status = self.pod.get_child("spec"), self.pod.get_child("status")
+        own_limit = get_limit_in_force(self.spec, self.status, resource)
+        if own_limit or not pod_spec.get_child("resources"):
+            return own_limit
+        return get_limit_in_force(pod_spec, pod_status, resource)
+
     @property
     def memory_limit(self) -> str:
-        """The memory limit, or ''."""
-        return self.spec.get_text("resources", "limits", "memory")
+        """The memory limit in force, or ''."""
+        return self.get_limit("memory")
+
+    @property
+    def waiting_memory_limit(self) -> str:
+        """The memory limit that the spec asks for if another one is in force, or ''."""
+        path = ("resources", "limits", "memory")
+        wanted_limit = self.spec.get_text(*path) or self.pod.get_text("spec", *path)
+        return "" if parse_quantity(wanted_limit) == parse_quantity(self.memory_limit) else wanted_limit
 
 
 @dataclass(frozen=True)
@@ -273,7 +291,7 @@ def list_pod_containers(pod: KubeObject) -> tuple[Container, ...]:
         }
         specs = pod.get_children("spec", spec_key)
         containers += [
-            Container(spec, statuses.pop(spec.get_text("name"), JsonView({})), is_init) for spec in specs
+            Container(spec, statuses.pop(spec.get_text("name"), JsonView({})), is_init, pod) for spec in specs
         ]
-        containers += [Container(JsonView({}), status, is_init) for status in statuses.values()]
+        containers += [Container(JsonView({}), status, is_init, pod) for status in statuses.values()]
     return tuple(containers)

@@ -7,7 +7,8 @@ question about the cluster needs the nodes. A log that the kubelet cannot delive
 container has not started, its pod is gone, or a previous or recorded log is missing.
 
 A failing node condition that no check judges, such as `NetworkingReady=False`, prevents the all-clear too.
-Another true condition is only named.
+Another true condition is only named. A configured dependency without a ready pod or that was not read prevents it
+as well, and so does a caller whose errors name the workload.
 """
 
 from __future__ import annotations
@@ -20,7 +21,9 @@ from interlock.core.text.wording import capitalize_sentence, truncate_words_with
 from interlock.tools.analysis.compare.headline import describe_difference
 from interlock.tools.analysis.compare.model import Difference
 from interlock.tools.analysis.diagnose.checks.node_pressure import PROBLEM_CONDITIONS
+from interlock.tools.analysis.diagnose.findings.phrases import quote_excerpt
 from interlock.tools.analysis.diagnose.inputs.context import DiagnosisContext
+from interlock.tools.analysis.diagnose.inputs.neighbours import find_failing_caller, iter_configured_services
 from interlock.tools.analysis.diagnose.model import Chain, Moment, Statement
 from interlock.tools.analysis.diagnose.report.alert_status import is_heartbeat_alert
 from interlock.tools.analysis.diagnose.report.verdict import Diagnosis
@@ -30,7 +33,20 @@ from interlock.tools.sources.kubernetes.columns import find_suspect_node_conditi
 _MAX_GAP_LENGTH = 200
 
 
-def qualify_all_clear(context: DiagnosisContext, verdict: Diagnosis) -> Diagnosis:
+def find_neighbour_doubt(context: DiagnosisContext, verdict: Diagnosis) -> str:
+    """Read the dependencies and callers before an all-clear, and return a sentence about one that fails, or ''."""
+    if verdict.state not in ("healthy", "recovered") or not (context.targets or context.scope.namespaces):
+        return ""
+    for service in iter_configured_services(context):
+        if service.fault:
+            return f"{service.origin}, and {service.ref} {service.fault}."
+    if failing_caller := find_failing_caller(context):
+        caller, errors = failing_caller
+        return f"Its caller {caller} logs errors that name it, last {quote_excerpt(errors[-1].body, 160)}."
+    return ""
+
+
+def qualify_all_clear(context: DiagnosisContext, verdict: Diagnosis, neighbour_doubt: str) -> Diagnosis:
     """Add the one thing that speaks against an all-clear, if there is one.
 
     Harm or a missing read makes the state `unknown`. A change that may be harmless keeps the state.
@@ -47,6 +63,10 @@ def qualify_all_clear(context: DiagnosisContext, verdict: Diagnosis) -> Diagnosi
         return _withdraw_all_clear(_add_missing_read(verdict, news))
     if conditions := list_unjudged_conditions(context, only_failing=True):
         return _withdraw_all_clear(_add_caveat(verdict, f"{conditions[0]}."))
+    if neighbour_doubt:
+        return replace(
+            _withdraw_all_clear(_add_caveat(verdict, neighbour_doubt)), doubts_only_neighbours=True
+        )
     if behaviour and behaviour.changes:
         return _add_change(context, verdict, behaviour.changes[0])
     if context.targets and context.replica_coverage:

@@ -24,10 +24,11 @@ from interlock.core.errors import InterlockError
 from interlock.core.evidence.gaps import format_unread
 from interlock.core.evidence.model import Evidence, QueryLocator
 from interlock.core.formats.json_view import JsonView, view_json
-from interlock.core.text.wording import join_first_names
+from interlock.core.text.wording import format_count, join_first_names
 from interlock.tools.analysis.diagnose.causes.rollouts import build_coincidence_statement
 from interlock.tools.analysis.diagnose.engine import CheckedDiagnosis
 from interlock.tools.analysis.diagnose.findings.phrases import quote_excerpt
+from interlock.tools.analysis.diagnose.findings.workload_state import list_current_serving_pods
 from interlock.tools.analysis.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.analysis.diagnose.model import Chain, Claim, Finding, Moment
 from interlock.tools.analysis.diagnose.problem import Problem
@@ -45,6 +46,7 @@ from interlock.tools.analysis.diagnose.report.data import (
     ReportVerdict,
 )
 from interlock.tools.analysis.diagnose.report.problems import build_brief_facts_json, list_harmless_log_errors
+from interlock.tools.analysis.diagnose.report.ruled_out import describe_passed_checks
 from interlock.tools.analysis.diagnose.report.suggest import suggest_search_queries
 from interlock.tools.analysis.diagnose.report.verbatim import (
     has_all_names_in_evidence,
@@ -112,7 +114,9 @@ def build_diagnosis_result(
         for moment in verdict.timeline
     ]
     suggested_queries = suggest_search_queries(diagnosis_context, diagnosed)
-    brief_sentences = build_diagnosis_brief(problems, diagnosis_context.now)
+    brief_sentences = build_diagnosis_brief(
+        problems, diagnosis_context.now, _describe_calm_state(diagnosis_context)
+    )
     if verdict.caveat:
         brief_sentences = [brief_sentences[0], verdict.caveat]
     elif verdict.state == "unknown" and not problems:
@@ -134,12 +138,6 @@ def build_diagnosis_result(
             )
         )
     )
-    passed_lines = [
-        f"checked {check_result.check}: {check_result.healthy_message or 'nothing found'}"
-        for check_result in diagnosed.check_results
-        if not _summarize_findings(check_result.findings)
-    ]
-    timeline_lines = list(format_timeline_lines(changes))
     data = DiagnosisReport(
         verdict=ReportVerdict(
             category=verdict.category,
@@ -178,11 +176,11 @@ def build_diagnosis_result(
                     *(noise_entry.support[0].text for noise_entry in noise),
                 ],
             ),
-            *passed_lines,
-            *timeline_lines,
+            *describe_passed_checks(diagnosis_context, diagnosed),
+            *format_timeline_lines(changes),
         ],
-        passed_offsets=(len(timeline_lines), len(timeline_lines) + len(passed_lines)),
         caveat=verdict.caveat or None,
+        doubts_only_neighbours=verdict.doubts_only_neighbours or None,
         harm=behaviour.harm_symptom if behaviour else None,
         stopped_work=behaviour.stopped_work if behaviour else None,
         coverage=coverage,
@@ -202,6 +200,14 @@ def build_diagnosis_result(
         limits,
         f"{verdict.state}: {verdict.category}",
     )
+
+
+def _describe_calm_state(context: DiagnosisContext) -> str:
+    pods = [pod for pod in list_current_serving_pods(context) if context.is_in_question(pod.workload)]
+    if not pods:
+        return "No check finds a fault."
+    count = f"{sum(pod.ready for pod in pods)} of {format_count(len(pods), 'pod')}"
+    return f"{count} {'is' if len(pods) == 1 else 'are'} ready, and no check finds a fault."
 
 
 def _attach_evidence_to_problem(
@@ -340,7 +346,7 @@ def _iter_report_lines(
         yield f"{edge.cause.check} of {edge.cause.subject} led to {edge.effect.check} of {edge.effect.subject}: {edge.reason}"
     for finding in diagnosed.side_findings[:20]:
         if build_coincidence_statement(finding).text not in claims:
-            yield f"apart from the cause: {finding.headline.text}"
+            yield f"also seen: {finding.headline.text}"
     for check_result in diagnosed.check_results:
         if outcome := _summarize_findings(check_result.findings):
             yield f"checked {check_result.check}: {outcome}"
@@ -349,7 +355,7 @@ def _iter_report_lines(
 def _summarize_findings(findings: Sequence[Finding]) -> str:
     if active_count := sum(finding.state == "active" and not finding.is_note for finding in findings):
         return f"{active_count} active"
-    outcomes = [f"a note, no problem: {finding.headline.text}" for finding in findings if finding.is_note]
+    outcomes = [f"a note: {finding.headline.text}" for finding in findings if finding.is_note]
     outcomes += [f"over now: {finding.headline.text}" for finding in findings if finding.state == "recovered"]
     return outcomes[0] if outcomes else ""
 

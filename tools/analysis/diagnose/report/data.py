@@ -62,10 +62,10 @@ class DiagnosisReport(ToolData):
     suggested: SuggestedQueries = Field(default_factory=SuggestedQueries)
     brief: str = ""
     report: list[str] = Field(default_factory=list)
-    passed_offsets: tuple[int, int] = (0, 0)
-    """Where `report` has the checks that found nothing, counted from its end."""
     caveat: Annotated[str | None, OMIT_NONE] = None
     """The missing read or changed behaviour that speaks against an all-clear."""
+    doubts_only_neighbours: Annotated[bool | None, OMIT_NONE] = None
+    """Whether the subject passed its own checks, and only a dependency or a caller makes the state `unknown`."""
     harm: Annotated[Symptom | None, OMIT_NONE] = None
     """The symptom of the strongest harm that the comparison of behaviour found."""
     stopped_work: Annotated[StoppedWork | None, OMIT_NONE] = None

@@ -248,7 +248,7 @@ def list_harmless_log_errors(context: DiagnosisContext, findings: Iterable[Findi
 
 
 def _describe_harmless_error(finding: Finding) -> str:
-    return f"logs {quote_excerpt(extract_log_message(finding.lines[-1].body), 130)}, which is no fault: {finding.facts['noise']}"
+    return f"logs {quote_excerpt(extract_log_message(finding.lines[-1].body), 130)}, which no check counts: {finding.facts['noise']}"
 
 
 def build_healthy_workload_summaries(

@@ -5,19 +5,20 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from datetime import timedelta
 
-from interlock.tools.analysis.diagnose.engine import CheckedDiagnosis, is_finding_about_targets
+from interlock.core.text.wording import format_count
+from interlock.tools.analysis.diagnose.checks.usual_errors import describe_harmless_errors
+from interlock.tools.analysis.diagnose.engine import CheckedDiagnosis
 from interlock.tools.analysis.diagnose.findings.phrases import list_pods_with_recorded_status
 from interlock.tools.analysis.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.analysis.diagnose.inputs.views import Container
 from interlock.tools.analysis.diagnose.model import Statement
 
 _RESTART_WINDOW = timedelta(minutes=60)
-_CHECK_ORDER = (
-    "usual_errors",
-    "image_pull", "oom_killed", "crash_loop", "node_not_ready", "node_pressure", "monitors_firing", "pods_not_ready",
-    "replicas_mismatch", "pending_resources", "quota_exceeded", "missing_reference", "probe_failing", "dns_failure",
-    "connection_failure",
-)  # fmt: skip
+_PASSED_POD_CHECKS = {
+    "image_pull": "no image pull error",
+    "oom_killed": "not OOMKilled",
+    "crash_loop": "no crash loop, not currently restarting",
+}
 _MAX_SENTENCES = 12
 
 
@@ -26,33 +27,54 @@ def list_ruled_out_causes(
 ) -> tuple[str, ...]:
     """Return sentences about the ruled-out causes, the most informative first.
 
-    A finding that `statements` mention as a coincidence is not reported as unrelated.
+    A finding that `statements` mention is not repeated.
     """
-    clear_text_by_check = {
-        check_result.check: check_result.healthy_message
-        for check_result in diagnosed.check_results
-        if check_result.healthy_message and _has_no_relevant_finding(context, diagnosed, check_result.check)
-    }
-    ordered_sentences = [clear_text_by_check[check] for check in _CHECK_ORDER if check in clear_text_by_check]
-    return tuple(
-        dict.fromkeys(
-            (
-                *_describe_ready_sibling_pods(context, diagnosed),
-                *_describe_absence_of_restarts(context),
-                *_describe_terminating_pods(diagnosed),
-                *_describe_unrelated_findings(diagnosed, statements),
-                *ordered_sentences,
-            )
-        )
-    )[:_MAX_SENTENCES]
-
-
-def _has_no_relevant_finding(context: DiagnosisContext, diagnosed: CheckedDiagnosis, check: str) -> bool:
-    reported_checks = {finding.check for chain in diagnosed.chains for finding in chain.findings}
-    return check not in reported_checks and not any(
-        finding.check == check and finding.state == "active" and is_finding_about_targets(context, finding)
-        for finding in diagnosed.findings
+    sentences = (
+        *_describe_ready_sibling_pods(context, diagnosed),
+        *_describe_absence_of_restarts(context),
+        *_describe_terminating_pods(diagnosed),
+        *_describe_side_findings(diagnosed, statements),
+        describe_harmless_errors(context),
+        *_describe_passed_pod_checks(context, diagnosed),
+        *_describe_surroundings(context, diagnosed),
     )
+    return tuple(dict.fromkeys(filter(None, sentences)))[:_MAX_SENTENCES]
+
+
+def describe_passed_checks(context: DiagnosisContext, diagnosed: CheckedDiagnosis) -> Iterator[str]:
+    """Yield one sentence about all checks without a finding, unless they had nothing to read."""
+    if not context.is_target_missing and (context.pods or context.lines):
+        passed_count = sum(not check_result.findings for check_result in diagnosed.check_results)
+        counts = {"pod": len(context.pods), "event": len(context.events), "log line": len(context.lines)}
+        sources = ", ".join(format_count(count, noun) for noun, count in counts.items())
+        yield f"{passed_count} checks found nothing in what was read: {sources}"
+
+
+def _describe_passed_pod_checks(context: DiagnosisContext, diagnosed: CheckedDiagnosis) -> Iterator[str]:
+    pods, unrecorded_note = list_pods_with_recorded_status(context)
+    chain_findings = [finding for chain in diagnosed.chains for finding in chain.findings]
+    workloads = {pod.workload for pod in pods}
+    failed_checks = {finding.check for finding in chain_findings} | {
+        finding.check
+        for finding in diagnosed.findings
+        if finding.workload in workloads and (finding.state == "active" or finding.check == "oom_killed")
+    }
+    for check, text in _PASSED_POD_CHECKS.items():
+        if pods and check not in failed_checks:
+            yield f"{text}: {len(pods)} of {len(pods)} pods{unrecorded_note}"
+    if pods and all(pod.ready for pod in context.live_target_pods):
+        yield f"{len(pods)} of {len(pods)} pods are Ready"
+
+
+def _describe_surroundings(context: DiagnosisContext, diagnosed: CheckedDiagnosis) -> Iterator[str]:
+    nodes = context.list_objects("nodes")
+    if nodes and all(node.has_condition("Ready") for node in nodes):
+        yield f"all {len(nodes)} nodes {'of the pods in question ' if context.has_partial_node_list else ''}are Ready"
+    if context.monitors and all(monitor.state == "ok" for monitor in context.monitors):
+        yield f"monitors are OK: {len(context.monitors)} of {len(context.monitors)}"
+    has_rollout = any(finding.check == "recent_rollout" for finding in diagnosed.findings)
+    if context.can_read_kind("replicasets") and context.replicasets and not has_rollout:
+        yield f"no change of a pod template in the last 7 days: {len(context.replicasets)} ReplicaSets were read"
 
 
 def _describe_ready_sibling_pods(context: DiagnosisContext, diagnosed: CheckedDiagnosis) -> Iterator[str]:
@@ -91,20 +113,15 @@ def _has_restarted_recently(context: DiagnosisContext, container: Container) -> 
     )
 
 
-def _describe_unrelated_findings(
-    diagnosed: CheckedDiagnosis, statements: Sequence[Statement]
-) -> Iterator[str]:
-    """Yield a sentence for up to three findings that are not linked to the cause.
-
-    Findings that `statements` mention are skipped. Nothing is yielded if the diagnosis found no causal chain.
-    """
-    unrelated_findings = [
-        candidate
-        for candidate in diagnosed.side_findings
-        if not any(candidate.headline.text in statement.text for statement in statements)
+def _describe_side_findings(diagnosed: CheckedDiagnosis, statements: Sequence[Statement]) -> Iterator[str]:
+    """Yield up to three findings that no rule links to the cause, if there is a cause."""
+    side_findings = [
+        finding
+        for finding in diagnosed.side_findings
+        if not any(finding.headline.text in statement.text for statement in statements)
     ]
-    for finding in unrelated_findings[:3] if diagnosed.chains else ():
-        yield f"apart from the cause: {finding.headline.text}"
+    for finding in side_findings[:3] if diagnosed.chains else ():
+        yield f"also seen: {finding.headline.text}"
 
 
 def _describe_terminating_pods(diagnosed: CheckedDiagnosis) -> Iterator[str]:

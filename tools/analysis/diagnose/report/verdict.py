@@ -73,6 +73,7 @@ class Diagnosis:
     """
     caveat: str = ""
     """The missing read or changed behaviour that speaks against an all-clear, and that no problem reports."""
+    doubts_only_neighbours: bool = False
 
 
 def build_diagnosis_verdict(context: DiagnosisContext, diagnosed: CheckedDiagnosis) -> Diagnosis:
