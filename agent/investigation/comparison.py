@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Callable, Iterable, Iterator
 from dataclasses import dataclass
 from datetime import datetime, timedelta
@@ -18,7 +19,7 @@ from interlock.tools.analysis.dependencies.tool import DependencyReport, render_
 
 _DETAILED_DIFFERENCES, _MAX_UNREAD_LENGTH = 2, 400
 _MIN_RELEVANCE, _MIN_CLOSE_RELEVANCE, _MAX_DISTANT_ACTIVITIES = 0.15, 0.25, 3
-_MAX_MAP_LIMITS_LENGTH = 250
+_MAX_MAP_LIMITS_LENGTH, _MAX_REMOTE_LINES = 250, 2
 _MIN_ONSET_RELEVANCE = 0.65
 _MAX_ALERT_DELAY = timedelta(minutes=2)
 
@@ -125,6 +126,12 @@ class SubjectComparison:
                 detail = observation.detail if rank < _DETAILED_DIFFERENCES else ""
                 yield call.build_fact("; ".join(filter(None, (observation.text, detail))))
 
+    def iter_changed_value_facts(self) -> Iterator[Fact]:
+        """Yield the kinds of line in which a value changed once."""
+        for observation in self.list_observations("rare", "unchanged"):
+            if observation.has_changed_value and observation.is_close:
+                yield self.comparison.build_fact(observation.text)
+
     def iter_rare_line_facts(self) -> Iterator[Fact]:
         """Yield the rare lines, then what changed at the same time for other clients of a shared dependency."""
         distant_differences = [entry for entry in self.list_observations("differences") if not entry.is_close]
@@ -133,7 +140,7 @@ class SubjectComparison:
 
     def iter_unchanged_facts(self) -> Iterator[Fact]:
         """Yield the other kinds of line. The first two of each workload that changed at the onset come first,
-        because its new pods have no earlier lines to differ from.
+        because its new pods have no earlier lines to differ from. A workload of another namespace gets only a few.
         """
         observations = self.list_observations("unchanged")
         leading = [
@@ -141,8 +148,11 @@ class SubjectComparison:
             for name in dict.fromkeys(self.list_changed_workload_names())
             for observation in [entry for entry in observations if entry.workload.name == name][:2]
         ]
+        remote_counts = Counter[ObjectRef]()
         for observation in (*leading, *(entry for entry in observations if entry not in leading)):
-            yield self.comparison.build_fact(observation.text)
+            remote_counts[observation.workload] += observation.workload.namespace != self.namespace
+            if remote_counts[observation.workload] <= _MAX_REMOTE_LINES:
+                yield self.comparison.build_fact(observation.text)
 
     def iter_activity_facts(self) -> Iterator[Fact]:
         """Yield the activities near the onset. Of those with a weak tie, only the first few."""

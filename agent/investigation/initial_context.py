@@ -1,7 +1,7 @@
 """Builds the facts that a language model receives about a fault: the state and settings of the subject and its
 dependencies, what differs from before, and what happened nearby.
 
-An unrelated problem gets one line. No advice is included, because a model repeats any fix that it is given.
+Changes and the symptom come first, and no line says what has nothing to do with them. No advice is included, because a model repeats any fix that it is given.
 
 Threat: text from the cluster is mistaken for instructions. Mechanism: all such text is placed between markers
 that it cannot forge. It is redacted like any evidence, and has the display id by which it is cited.
@@ -15,7 +15,7 @@ from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, S
 from dataclasses import dataclass, replace
 from datetime import datetime
 from functools import cached_property, partial
-from itertools import chain, zip_longest
+from itertools import chain, filterfalse, zip_longest
 
 from pydantic import JsonValue
 
@@ -32,11 +32,13 @@ from interlock.agent.investigation.scope import (
     MAX_DEPENDENCIES,
     MAX_NAMESPACES,
     Scope,
+    find_services_in_setting,
     read_workload_settings,
     resolve_question_scope,
 )
-from interlock.agent.investigation.search import Passage, parse_search_passages
+from interlock.agent.investigation.search import Passage, contains_word_or_synonym, parse_search_passages
 from interlock.agent.investigation.sections import Line, Section, render_sections
+from interlock.agent.investigation.settings import describe_settings
 from interlock.agent.investigation.suspects import parse_symptom_start_time
 from interlock.agent.investigation.telemetry import iter_telemetry_facts
 from interlock.core.cancellation import Stopped
@@ -53,13 +55,14 @@ from interlock.tools.analysis.diagnose.sentences import (
     describe_recovered_problem,
 )
 from interlock.tools.sources.kubernetes.related_objects import RelatedReport, render_related_object
+from interlock.tools.sources.kubernetes.relevance import extract_word_stems
 
-MAX_CONTEXT_BYTES, _FRAME_BYTES = 12_000, 150
+MAX_CONTEXT_BYTES, _FRAME_BYTES = 13_000, 150
 """The size of the whole text. The sections' reservations and titles add up to less."""
 MAX_LINE_LENGTH = 700
 """The maximum number of characters in one line. The model can get the full text with a tool call."""
 _MAX_PROBLEMS, _MAX_ALERTS, _MAX_CHANGES, _MAX_PASSAGES, _MAX_NOTES, _MAX_NAMES = 8, 8, 14, 6, 20, 120
-_MAX_PODS, _MAX_SETTINGS = 24, 20
+_MAX_PODS, _MAX_SETTINGS, _MAX_SERVICES, _MAX_MATCHING_LINES = 24, 20, 8, 3
 _MAX_ENDED_PROBLEMS = 2
 _MAX_WORKLOADS_READ_TOGETHER = 12
 _WEEK_MINUTES, _PASSAGES_PER_OWNER, _MAX_INITIAL_SCALINGS = 10_080, 2, 3
@@ -178,6 +181,14 @@ class _InitialContextReader:
         namespaces = (cited.problem.subject.namespace for cited in diagnosis.ongoing_problems)
         return tuple(dict.fromkeys(filter(None, namespaces)))[:MAX_NAMESPACES]
 
+    @cached_property
+    def symptom_words(self) -> list[str]:
+        """The telling words of the question, without the names of its subject."""
+        names = " ".join([*self.scope.namespaces, *(ref.name for ref in self.scope.workloads)])
+        return [
+            word for word in select_topic_words(extract_content_words(self.question)) if word not in names
+        ]
+
     @property
     def dependency_workloads(self) -> list[ObjectRef]:
         """The workloads behind the dependencies in other namespaces, at most `MAX_DEPENDENCIES`."""
@@ -227,22 +238,28 @@ class _InitialContextReader:
         ) -> Callable[[], Iterable[Fact]]:
             return lambda: filter(None, chain.from_iterable(zip_longest(*map(read_facts, self.comparisons))))
 
+        week_changes = ("Other changes of the last week, newest first", self.list_recent_change_facts, 150)
         return [
+            ("What happened nearby, the most relevant first", interleave(SubjectComparison.iter_activity_facts), 1_600),
+            *([] if self.scope.namespaces else [week_changes]),
+            ("Log lines in which a value changed", interleave(SubjectComparison.iter_changed_value_facts), 500),
+            ("What differs from before and between replicas, strongest first. Times are UTC", interleave(SubjectComparison.iter_difference_facts), 2_500),
+            ("Settings, events and log lines that hold words of the question", self.iter_matching_facts, 400),
             ("Problems that automatic checks found. They see broken objects and known errors only", self.iter_problem_facts, 1_200),
+            ("Problems that they found in other objects", self.iter_other_problem_facts, 400),
+            ("Workloads that lack ready pods, are scaled to 0 or are suspended", self.iter_stopped_workload_facts, 400),
             ("Alerts that fire", self.list_firing_alerts if has_monitoring else tuple, 300),
             ("Custom resources, with their owners and references", self.iter_related_object_facts, 600),
-            ("What differs from before and between replicas, strongest first. Times are UTC", interleave(SubjectComparison.iter_difference_facts), 2_700),
-            ("What happened nearby, the most relevant first", interleave(SubjectComparison.iter_activity_facts), 1_700),
             (_LINEAGE_TITLE, lambda: iter_lineage_facts(self.reader, self.scope.workloads, self.iter_setting_facts()), 3_000),
             (_CLOUD_TITLE, self.iter_cloud_facts, 3_000),
-            ("Rare log lines", interleave(SubjectComparison.iter_rare_line_facts), 1_000),
+            ("Rare log lines", interleave(SubjectComparison.iter_rare_line_facts), 700),
             (_TELEMETRY_TITLE, self.iter_digest_facts, 5_000),
-            ("Other log lines, in which no change was found", interleave(SubjectComparison.iter_unchanged_facts), 700),
+            ("Other log lines", interleave(SubjectComparison.iter_unchanged_facts), 600),
             ("Settings", self.iter_setting_facts, 700),
             ("Who uses what", interleave(SubjectComparison.iter_map_facts), 300),
+            ("Services", self.iter_service_facts, 250),
             ("Pods", self.iter_pod_facts, 250),
-            ("Other changes of the last week, newest first", self.list_recent_change_facts, 150),
-            ("Settings, events and log lines that hold words of the question", self.iter_matching_passage_facts, 0),
+            *([week_changes] if self.scope.namespaces else []),
             ("Notes that people left on objects", self.iter_object_note_facts, 250),
             ("Workloads by namespace", self.iter_workload_name_facts, 250),
         ]  # fmt: skip
@@ -301,20 +318,26 @@ class _InitialContextReader:
                     for entry in call.parse_data(RelatedReport).objects
                 )
 
-    def iter_problem_facts(self) -> Iterator[Fact]:
-        """Yield the present problems of every namespace, then the details of the first, then what has ended."""
+    @property
+    def diagnoses(self) -> list[Diagnosis]:
         if self.alert:
-            diagnoses = [self.reader.diagnose_alert(self.alert)]
-        else:
-            diagnoses = [self.reader.diagnose(namespace=namespace) for namespace in self.namespaces]
+            return [self.reader.diagnose_alert(self.alert)]
+        return [self.reader.diagnose(namespace=namespace) for namespace in self.namespaces]
+
+    def iter_problem_facts(self) -> Iterator[Fact]:
+        """Yield the subject's present problems, then the details of the first, then what has ended."""
+        diagnoses = self.diagnoses
         for diagnosis in diagnoses:
             yield from self._describe_present_problems(diagnosis)
         for diagnosis in diagnoses:
             if first_problem := next(filter(self._is_problem_in_scope, diagnosis.ongoing_problems), None):
-                yield from first_problem.facts
+                summary = first_problem.problem.summary
+                yield from (fact for fact in first_problem.facts if not fact.text.endswith(summary))
         for diagnosis in diagnoses:
             if not diagnosis.ongoing_problems:
                 yield from _describe_calm_diagnosis(diagnosis)
+            if diagnosis.coverage and not self.comparisons:
+                yield diagnosis.coverage
         if self.is_large_unscoped and not self.alert:
             yield Fact(
                 "the cluster is large: its text was not searched, and changes were read only beside the first problems",
@@ -322,26 +345,61 @@ class _InitialContextReader:
             )
 
     def _describe_present_problems(self, diagnosis: Diagnosis) -> Iterator[Fact]:
+        problems = list(filter(self._is_problem_in_scope, diagnosis.ongoing_problems))
         if diagnosis.caveat:
             yield diagnosis.caveat
-        if diagnosis.coverage and not self.comparisons:
-            yield diagnosis.coverage
-        problems = sorted(diagnosis.ongoing_problems, key=self._is_problem_in_scope, reverse=True)
-        for cited_problem in problems[:_MAX_PROBLEMS]:
-            problem = cited_problem.problem
-            state = describe_problem_state(problem, self.reader.now)
-            if not self._is_problem_in_scope(cited_problem):
-                yield Fact(f"with no known tie to the subject, {state}", (diagnosis.display_id,))
-                continue
-            is_cause_linked = problem.cause is None or problem.cause.certainty != "coincident"
-            cause = describe_problem_cause(problem) if is_cause_linked else ""
-            sentences = (state, cause, describe_problem_impact(problem))
-            yield from (Fact(sentence, (diagnosis.display_id,)) for sentence in sentences if sentence)
-        if omitted_count := len(problems[_MAX_PROBLEMS:]):
-            count = format_count(omitted_count, "more present problem")
-            yield Fact(f"{count} not shown here; {diagnosis.display_id} has all", ())
-        elif len(problems) == _MAX_PROBLEMS and diagnosis.limits:  # these count what the diagnosis left out
+        for cited_problem in problems:
+            yield from self._describe_problem(cited_problem, diagnosis)
+        if diagnosis.ongoing_problems and not problems:
+            yield Fact("none names the subject or a Service in its settings", ())
+        if len(diagnosis.ongoing_problems) >= _MAX_PROBLEMS and diagnosis.limits:  # they count the rest
             yield Fact(shorten_with_ellipsis("; ".join(diagnosis.limits), MAX_LINE_LENGTH), ())
+
+    def iter_other_problem_facts(self) -> Iterator[Fact]:
+        for diagnosis in self.diagnoses:
+            for cited_problem in filterfalse(self._is_problem_in_scope, diagnosis.ongoing_problems):
+                sentences = (fact.text for fact in self._describe_problem(cited_problem, diagnosis))
+                yield Fact(" ".join(sentences), (diagnosis.display_id,))
+
+    def _describe_problem(self, cited_problem: CitedProblem, diagnosis: Diagnosis) -> Iterator[Fact]:
+        problem = cited_problem.problem
+        is_cause_linked = problem.cause is None or problem.cause.certainty != "coincident"
+        cause = describe_problem_cause(problem) if is_cause_linked else ""
+        sentences = (
+            describe_problem_state(problem, self.reader.now),
+            cause,
+            describe_problem_impact(problem),
+        )
+        return (Fact(sentence, (diagnosis.display_id,)) for sentence in sentences if sentence)
+
+    def iter_stopped_workload_facts(self) -> Iterator[Fact]:
+        """Yield them for the subject's namespaces and those of its dependencies, whatever the checks say."""
+        remote_namespaces = dict.fromkeys(service.namespace for service in self.scope.remote_dependencies)
+        for namespace in (*self.detail_namespaces, *list(remote_namespaces)[:MAX_NAMESPACES]):
+            for kind in ("Deployment", "StatefulSet", "CronJob"):
+                call = self.reader.list_objects(f"{kind.lower()}s", namespace)
+                for row in call.rows:
+                    ready, _, desired = row.get_text("ready").partition("/")
+                    ref = ObjectRef(kind, row.get_text("namespace"), row.get_text("name"))
+                    if row.get_bool("suspend"):
+                        yield call.build_fact(f"{ref} is suspended")
+                    elif desired == "0":
+                        yield call.build_fact(f"{ref} is scaled to 0")
+                    elif desired and int(ready) < int(desired):
+                        yield call.build_fact(f"{ref} has {ready}/{desired} pods ready")
+
+    def iter_service_facts(self) -> Iterator[Fact]:
+        for namespace in self.scope.namespaces:
+            call = self.reader.list_objects("services", namespace)
+            refs = [ObjectRef("Service", namespace, row.get_text("name")) for row in call.rows]
+            pairs = sorted(
+                zip(refs, call.rows, strict=True), key=lambda pair: not self.scope.includes_object(pair[0])
+            )
+            for ref, row in pairs[:_MAX_SERVICES]:
+                selector = ",".join(row.get_string_list("selector")) or "no pods"
+                yield call.build_fact(
+                    f"{ref} selects {selector}, ports {','.join(row.get_string_list('ports'))}"
+                )
 
     def _is_problem_in_scope(self, cited_problem: CitedProblem) -> bool:
         problem = cited_problem.problem
@@ -349,7 +407,7 @@ class _InitialContextReader:
         return bool(self.alert) or any(map(self.scope.includes_object, involved_refs))
 
     def list_firing_alerts(self) -> list[Fact]:
-        """An unrelated namespace's alert would hide the answer from those who may not read that namespace."""
+        """Another namespace's alert would hide the answer from those who may not read that namespace."""
         namespaces: list[str] = []
         if self.scope.namespaces and self.reader.calls.has_namespace_rules:
             dependency_namespaces = (service.namespace for service in self.scope.remote_dependencies)
@@ -410,12 +468,17 @@ class _InitialContextReader:
         holders = sorted(
             settings_by_object, key=lambda ref: ranks.get(settings_by_object[ref][0].owner.name, len(ranks))
         )
+        services = {ref for ref in self.reader.names.objects if ref.kind == "Service"}
+
+        def is_wanted(line: Passage) -> bool:
+            names_service = any(find_services_in_setting(line, services))
+            return names_service or any(
+                contains_word_or_synonym(word, line.stems) for word in self.symptom_words
+            )
+
         for holder in holders[:_MAX_SETTINGS]:
             passages = settings_by_object[holder]
-            values = "; ".join(
-                f"{passage.key}={passage.value}" if passage.key else passage.value for passage in passages
-            )
-            yield Fact(f"{holder}: {values}", passages[0].fact.evidence)
+            yield Fact(f"{holder}: {describe_settings(passages, is_wanted)}", passages[0].fact.evidence)
         if len(settings_by_object) > _MAX_SETTINGS:
             yield Fact(
                 f"the settings of {len(settings_by_object) - _MAX_SETTINGS} more objects are not shown here",
@@ -481,16 +544,29 @@ class _InitialContextReader:
         omitted_count = len(routine_scalings) + max(len(facts) - _MAX_CHANGES, 0)
         return [
             *facts[:_MAX_CHANGES],
-            *([Fact(f"{omitted_count} more are not shown here", ())] if omitted_count else []),
+            *([Fact(f"{omitted_count} more are not shown here", ())] if omitted_count and facts else []),
         ]
 
-    def iter_matching_passage_facts(self) -> Iterator[Fact]:
-        """Yield the passages that match the words of a question that names no namespace or object."""
-        words: Sequence[str] = select_topic_words(extract_content_words(self.question))
-        if self.is_large_unscoped:
+    def iter_matching_facts(self) -> Iterator[Fact]:
+        """Yield what holds the symptom's words: of a subject's other log lines, or else of the whole cluster."""
+        words = self.symptom_words
+        if self.is_large_unscoped or not words:
             return
+        if not self.scope.namespaces:
+            yield from self._iter_matching_passages(words)
+            return
+        match_counts = Counter[Fact]()
+        for comparison in self.comparisons:
+            for observation in comparison.list_observations("rare", "unchanged"):
+                stems = frozenset(extract_word_stems(observation.text))
+                count = sum(contains_word_or_synonym(word, stems) for word in words)
+                if count >= min(len(words), 2):
+                    match_counts[comparison.comparison.build_fact(observation.text)] = count
+        yield from (fact for fact, _ in match_counts.most_common(_MAX_MATCHING_LINES))
+
+    def _iter_matching_passages(self, words: Sequence[str]) -> Iterator[Fact]:
         counts_by_owner = Counter[ObjectRef]()
-        for passage in self.reader.search_passages(words) if words and not self.scope.namespaces else ():
+        for passage in self.reader.search_passages(words):
             counts_by_owner[passage.owner] += 1
             # Limit the passages per owner, because the request lines of a web server are all alike.
             if counts_by_owner[passage.owner] <= _PASSAGES_PER_OWNER:
@@ -511,25 +587,11 @@ class _InitialContextReader:
         workloads = [
             ref for ref in all_workloads if ref.namespace in (self.scope.namespaces or (ref.namespace,))
         ]
-        state_suffixes = {}
-        for row in (
-            row
-            for kind in ("cronjobs", "deployments", "statefulsets")
-            for namespace in self.detail_namespaces
-            for row in self.reader.list_objects(kind, namespace).rows
-        ):
-            _, _, desired = row.get_text("ready").partition("/")
-            if row.get_bool("suspend") or desired == "0":
-                state_suffixes[row.get_text("namespace"), row.get_text("name")] = (
-                    " (0 pods wanted)" if desired else " (suspended)"
-                )
         # Avoid the format `NAMESPACE: NAME`. The redactor would treat a workload in the namespace `auth` as a
         # secret.
         names_by_namespace: dict[str, list[str]] = defaultdict(list)
         for ref in workloads[:_MAX_NAMES]:
-            names_by_namespace[ref.namespace].append(
-                ref.name + state_suffixes.get((ref.namespace, ref.name), "")
-            )
+            names_by_namespace[ref.namespace].append(ref.name)
         yield from (
             Fact(f"namespace {namespace} has {', '.join(dict.fromkeys(workload_names))}", ())
             for namespace, workload_names in names_by_namespace.items()

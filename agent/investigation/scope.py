@@ -133,7 +133,7 @@ def _find_transitive_dependencies(
     services_by_caller: dict[tuple[str, str], list[ObjectRef]] = defaultdict(list)
     for namespace, settings in settings_by_namespace.items():
         for setting in settings:
-            services_by_caller[namespace, setting.owner.name] += _find_services_in_setting(setting, services)
+            services_by_caller[namespace, setting.owner.name] += find_services_in_setting(setting, services)
     pending = [
         (ref.namespace, ref.name) for ref in workloads if ref.kind in (*CONTROLLER_KINDS, "Service")
     ] or list(services_by_caller)
@@ -145,7 +145,8 @@ def _find_transitive_dependencies(
     return list(dependencies)
 
 
-def _find_services_in_setting(setting: Passage, services: set[ObjectRef]) -> Iterator[ObjectRef]:
-    for host in _HOSTNAME_PATTERN.finditer(setting.value):
+def find_services_in_setting(setting: Passage, services: set[ObjectRef]) -> Iterator[ObjectRef]:
+    """Yield those of `services` that a setting's value names."""
+    for host in _HOSTNAME_PATTERN.finditer(setting.value if setting.kind == "setting" else ""):
         if (service := ObjectRef("Service", host[2] or setting.holder.namespace, host[1])) in services:
             yield service

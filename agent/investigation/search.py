@@ -35,6 +35,7 @@ class Passage:
     value: str
     at: datetime | None
     fact: Fact
+    file: str = ""
 
     @property
     def owner(self) -> ObjectRef:
@@ -121,6 +122,7 @@ def parse_search_passages(call: CompletedCall) -> list[Passage]:
             statement.content or statement.text,
             statement.at,
             call.build_fact(format_search_statement(statement)),
+            statement.file or "",
         )
         for statement in call.parse_data(ClusterSearchReport).texts
     ]

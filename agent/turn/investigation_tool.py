@@ -33,8 +33,8 @@ INVESTIGATION_TOOL = "investigate"
 MAX_INVESTIGATIONS = 6
 """Each one has its own budget of tool calls, so their number needs a limit."""
 _DESCRIPTION = (
-    "Begin here for a fault, or to learn whether something is healthy. Runs fixed checks, and returns recent changes, "
-    "what differs from before and between replicas, log lines, dependencies and settings. These are leads: some are "
+    "Begin here for a fault, or to learn whether something works. Runs fixed checks, and returns recent changes, "
+    "what differs from before and between replicas, log lines, dependencies, settings and Services. These are leads: some are "
     "old noise or victims."
 )
 _SHARED_READS_PROMPT = (

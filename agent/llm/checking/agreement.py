@@ -17,7 +17,7 @@ _SUMMARY_LINES = 3
 def select_diagnosis_for_answer(text: str, evidence: EvidenceList) -> str:
     """Return the id of the first diagnosis that an answer cites. One with a fault goes before an all-clear.
 
-    If it cites none, return the id of the newest diagnosis, or '' if there is none. A diagnosis without a
+    If it cites none, return the id of the newest diagnosis that is no all-clear, or ''. A diagnosis without a
     conclusion, or with a problem of something that the answer does not name, does not count. Nor does an earlier one.
     """
     diagnosis_ids = [
@@ -28,14 +28,16 @@ def select_diagnosis_for_answer(text: str, evidence: EvidenceList) -> str:
         and _has_conclusion_about(evidence_item, text)
     ]
     candidate_ids = [display_id for display_id in extract_cited_ids(text) if display_id in diagnosis_ids]
-    candidate_ids += reversed(diagnosis_ids)
-    fault_ids = [display_id for display_id in candidate_ids if _has_active_fault(evidence, display_id)]
+    candidate_ids += (
+        other_id for other_id in reversed(diagnosis_ids) if _read_state(evidence, other_id) != "healthy"
+    )
+    fault_ids = [display_id for display_id in candidate_ids if _read_state(evidence, display_id) == "active"]
     return next(iter(fault_ids or candidate_ids), "")
 
 
-def _has_active_fault(evidence: EvidenceList, display_id: str) -> bool:
+def _read_state(evidence: EvidenceList, display_id: str) -> str:
     diagnosis = evidence.find_by_display_id(display_id)
-    return diagnosis is not None and view_json(diagnosis.data).get_text("verdict", "state") == "active"
+    return view_json(diagnosis.data).get_text("verdict", "state") if diagnosis else ""
 
 
 def _has_conclusion_about(diagnosis: Evidence, text: str) -> bool:

@@ -79,7 +79,7 @@ def test_a_question_comes_with_the_time_the_notes_the_changes_and_the_names(open
     assert re.search(
         r"^- \S+Z Deployment shop/orders rolled out revision .*orders:0\.9.* \[E\d+\]$", said, re.MULTILINE
     )
-    assert re.search(r"^namespace shop has .*\bmailer \(0 pods wanted\)", said, re.MULTILINE)
+    assert re.search(r"^- Deployment shop/mailer is scaled to 0 \[E\d+\]$", said, re.MULTILINE)
 
 
 def test_what_it_says_can_be_cited(opened: Any) -> None:
@@ -133,7 +133,7 @@ def test_the_context_has_the_subject_and_its_dependency_and_counts_the_rest(
     )
     assert re.search(r"^Who uses what:\nnot looked at: ", payouts, re.MULTILINE)
     assert "DB_HOST=ledger-db.data" in payouts and "remaining connection slots" in payouts
-    assert re.search(r"no known tie to the subject, exporter .*killed for memory", payouts)
+    assert re.search(r"in other objects:\n- exporter .*killed for memory", payouts)
     assert "collector" not in payouts and "tracing" not in payouts
     assert "killed for memory" in exporter and "Next:" not in exporter
 
@@ -166,5 +166,43 @@ def test_the_subjects_problem_comes_first_and_the_rest_is_named_or_counted(opene
         cluster.workload(name, "shop", 1, **crashing())
     lines = read_problem_lines(opened, recorded, cluster, "why does willow fail?")
     assert lines[0].startswith("- willow")
-    assert sum("no known tie" in line for line in lines) == 7
+    assert not any(line.startswith("- pine") for line in lines)
     assert any("2 more problems are not shown" in line for line in lines)
+
+
+def read_context(opened, recorded, cluster, question):
+    shutil.rmtree(recorded)
+    cluster.write(recorded)
+    return asked(opened, lambda _: Reply("Note: done."), question)[1][0]
+
+
+def test_the_context_has_references_and_stopped_workloads_but_no_script_or_long_file(opened, recorded):
+    password = {
+        "name": "DB_PASSWORD",
+        "valueFrom": {"secretKeyRef": {"name": "ledger-login", "key": "password"}},
+    }
+    container = {
+        "env": [{"name": "DB_HOST", "value": "ledger-db.data"}, password],
+        "envFrom": [{"configMapRef": {"name": "proxy"}}],
+        "command": ["sh", "-c", "echo starting; " * 30 + "exec last-step"],
+    }
+    directives = [f"add_header X-{number} on;" for number in range(20)]
+    cluster = SmallCluster().workload("payouts", "pay", 1, container=container)
+    cluster.settings("proxy", "pay", {"nginx.conf": "\n".join([*directives, "proxy_pass http://payouts;"])})
+    cluster.service("payouts", "pay", {"app": "payouts"}).service("ledger-db", "data", {"app": "ledger-db"})
+    cluster.workload("ledger-db", "data", 2, broken=1, **crashing()).workload("loader", "data", 0)
+    context = read_context(opened, recorded, cluster, "why does payouts fail?")
+    assert "reads Secret/ledger-login (password)" in context
+    assert "Service pay/payouts selects app=payouts" in context
+    assert "data/loader is scaled to 0" in context and "data/ledger-db has 1/2 pods ready" in context
+    assert "proxy_pass http://payouts" in context
+    assert "add_header" not in context and "last-step" not in context
+
+
+def test_a_value_that_changed_in_a_log_comes_before_the_checks(opened, recorded):
+    cluster = SmallCluster().workload("importer", "shop", 1)
+    lines = [(50 - 5 * run, f"INFO importing from bucket feed-v{1 + run // 7}") for run in range(9)]
+    cluster.log("shop", pod_name("importer"), (600, "INFO started"), *lines)
+    context = read_context(opened, recorded, cluster, "is importer ok?")
+    assert "feed-v1, then feed-v2" in context.partition("What differs from before")[0]
+    assert "Log lines in which a value changed" in context

@@ -98,6 +98,8 @@ class Observation(StrictModel):
     detail: str = ""
     """An example line and the series, which a short report leaves out first."""
     is_significant: bool = False
+    has_changed_value: bool = False
+    """Whether a value in a rare or untested kind of line changed once, as after a reload."""
     is_close: bool = True
     """False for the lines of a shared dependency that are not about the subject."""
 

@@ -8,7 +8,7 @@ from datetime import datetime
 
 from interlock.core.clusters.objects import ObjectRef
 from interlock.core.text.linear_regex import compile_linear
-from interlock.core.text.variants import describe_changed_words
+from interlock.core.text.variants import describe_changed_words, find_changed_words
 from interlock.core.text.wording import format_count, truncate_words_with_ellipsis
 from interlock.tools.analysis.compare.change_points import get_quantile
 from interlock.tools.analysis.compare.effects import index_label_positions, is_outcome_field
@@ -136,8 +136,9 @@ def _iter_rare_lines(
             rank *= _REMOTE_INFO_WEIGHT
         line = sample.format_line(260)
         is_reload = len(samples) <= 2 and not stream.qualifier
-        if is_reload and (changed_fields := _describe_changed_fields(sample, start_up_samples.get(topic))):
-            line, rank = f"{topic}: {changed_fields}", rank * 1.5
+        changed_fields = _describe_changed_fields(sample, start_up_samples.get(topic)) if is_reload else ""
+        if changed_fields:
+            line, rank = f"{sample.format_line(160)}; new: {changed_fields}", rank * 1.5
         count = f" ({len(samples)} times)" if len(samples) > 1 else ""
         text = f"{format_clock(sample.time)} {format_workload(stream.workload, namespace)}{count}: {line}{_describe_variants(samples)}"
         yield (
@@ -147,6 +148,7 @@ def _iter_rare_lines(
                 workload=stream.workload,
                 topic=topic + stream.qualifier,
                 text=text,
+                has_changed_value=bool(changed_fields) or _has_switched_value(samples),
                 is_close=stream.weight >= MIN_CLOSE_WEIGHT,
             ),
         )
@@ -159,14 +161,26 @@ def _describe_variants(samples: Sequence[Sample]) -> str:
     return describe_changed_words([sample.format_line(1_000) for sample in samples])
 
 
+def _has_switched_value(samples: Sequence[Sample]) -> bool:
+    """Return whether a word was the same in at least two lines, and is another one in all later lines."""
+    if not 2 < len(samples) <= _MAX_UNTESTED_LINES or samples[-1].is_request:
+        return False
+    lines = [sample.format_line(1_000) for sample in samples]
+    for first_indexes in find_changed_words(lines):
+        *_, (new_word, start) = first_indexes.items()
+        if len(first_indexes) == 2 and start >= 2 and all(new_word in line for line in lines[start:]):
+            return True
+    return False
+
+
 def _describe_changed_fields(sample: Sample, start_up_sample: Sample | None) -> str:
     """Describe how a line differs from the same line at the start, as after a reload of settings."""
     if start_up_sample is None or sample.is_problem:
         return ""
-    new_pairs, old_pairs = (
-        [match[0] for match in _TOKEN_PATTERN.finditer(entry.format_line(4_000))]
-        for entry in (sample, start_up_sample)
-    )
+    lines = [entry.format_line(4_000) for entry in (sample, start_up_sample)]
+    new_pairs, old_pairs = ([match[0] for match in _TOKEN_PATTERN.finditer(line)] for line in lines)
+    if not new_pairs:
+        new_pairs, old_pairs = (line.split() for line in lines)
     added = [pair for pair in new_pairs if pair not in old_pairs]
     removed = [pair for pair in old_pairs if pair not in new_pairs]
     if not added or len(added) == len(new_pairs):
@@ -177,7 +191,7 @@ def _describe_changed_fields(sample: Sample, start_up_sample: Sample | None) -> 
 def list_unchanged_lines(
     streams: Sequence[Stream], shown_topics: set[tuple[ObjectRef, str]], namespace: str
 ) -> list[Observation]:
-    """Return the kinds of line in which no change was found: problems first, then the most frequent."""
+    """Return the other kinds of line: problems first, then the most frequent."""
     ranked = []
     for stream in streams:
         samples_by_topic = stream.group_by_topic()
@@ -198,6 +212,7 @@ def list_unchanged_lines(
             section="unchanged",
             workload=stream.workload,
             text=_describe_topic(stream, topic, samples, namespace),
+            has_changed_value=_has_switched_value(samples),
             is_close=stream.weight >= MIN_CLOSE_WEIGHT,
         )
         for _, stream, topic, samples in ranked

@@ -62,7 +62,7 @@ SECTION_TITLES = {
     "replicas": "between replicas",
     "errors": "errors that are over, or without a clear start",
     "rare": "rare log lines",
-    "unchanged": "other lines, in which no change was found",
+    "unchanged": "other lines",
 }
 _MAX_DIFFERENCES, _MIN_STRENGTH = 40, 8
 _MAX_CURVES = 6

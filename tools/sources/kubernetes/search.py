@@ -58,6 +58,7 @@ from interlock.tools.sources.kubernetes.texts import (
     extract_container_settings,
     extract_distinct_log_statements,
     extract_labels_and_annotations,
+    extract_secret_references,
     iter_referenced_config_maps,
 )
 from interlock.tools.tool import Args, Context
@@ -124,6 +125,7 @@ class ScoredStatement(ToolData):
     score: float = 0
     label: Annotated[str | None, OMIT_NONE] = None
     content: Annotated[str | None, OMIT_NONE] = None
+    file: Annotated[str | None, OMIT_NONE] = None
     times: Annotated[int | None, OMIT_NONE] = None
     first: Annotated[WholeSecondTime | None, OMIT_NONE] = None
 
@@ -161,7 +163,7 @@ class KubernetesSearch(TypedTool[ClusterSearchArgs, ClusterSearchReport]):
             for text in collector.iter_searchable_texts()
             if not args.notes or is_human_written_annotation(text)
         ]
-        texts = [text for text in texts if not args.settings or text.category == "setting"]
+        texts = [text for text in texts if not args.settings or text.category in ("setting", "reference")]
         texts = _redact_statements(texts, context.redaction.redactor)
         rank_texts = _rank_texts_by_relevance if args.similar or not search_terms else _rank_literal_matches
         matches = rank_texts(search_terms, texts)
@@ -240,6 +242,7 @@ class _ClusterTextCollector:
             }
             yield from extract_container_settings(workload, str(workload))
             yield from extract_labels_and_annotations(workload, str(workload))
+            yield from extract_secret_references(workload) if self.args.settings else ()
         config_maps = [
             config_map
             for config_map in self._list_readable_objects("configmaps")
@@ -513,6 +516,7 @@ def _build_scored_statement(text: TextStatement, score: float) -> ScoredStatemen
         score=round(score, 2),
         label=text.key or None,
         content=text.value or None,
+        file=text.file or None,
         times=text.occurrence_count if first_at else None,
         first=first_at,
     )

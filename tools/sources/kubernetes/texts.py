@@ -24,7 +24,7 @@ from interlock.core.text.variants import describe_changed_words
 from interlock.tools.sources.kubernetes.eventlines import KubeEvent
 from interlock.tools.sources.kubernetes.podlogs import PodLogLine
 
-TextCategory = Literal["setting", "label", "annotation", "event", "log", "image"]
+TextCategory = Literal["setting", "label", "annotation", "event", "log", "image", "reference"]
 _VARIABLE_PART_PATTERN = re.compile(r"[0-9a-f]{8,}|\d+")
 _HTTP_REQUEST_PATTERN = re.compile(r'"([A-Z]{3,7} [^\s"]{1,300}) HTTP/[\d.]{1,3}" (\d{3}) ')
 """Matches the request in an access log line. Such lines otherwise differ by their user agent."""
@@ -54,6 +54,8 @@ class TextStatement:
     """The name of a setting, label or annotation."""
     value: str = ""
     """The value of the setting, label or annotation, or the text of the log line."""
+    file: str = ""
+    """The key of the ConfigMap, if the value is one line of it."""
 
     def __str__(self) -> str:
         time_suffix = f" at {format_time(self.at)}" if self.at else ""
@@ -78,6 +80,19 @@ def extract_container_settings(kube_object: KubeObject, workload: str) -> Iterat
                 )
         yield from _extract_command_line_settings(
             [*container.get_string_list("command"), *container.get_string_list("args")], workload
+        )
+
+
+def extract_secret_references(workload: KubeObject) -> Iterator[TextStatement]:
+    """Yield a statement for each Secret that a workload reads, with the names of the keys. No Secret is read."""
+    pod_spec = get_pod_template(workload).get_child("spec")
+    keys_by_name: dict[str, list[str]] = {}
+    for reference in list_pod_spec_references(pod_spec):
+        if reference.kind == "Secret":
+            keys_by_name.setdefault(reference.name, []).append(reference.key or f"as {reference.usage}")
+    for name, keys in keys_by_name.items():
+        yield TextStatement(
+            "reference", str(workload), f"reads Secret/{name} ({', '.join(keys)})", str(workload)
         )
 
 
@@ -141,6 +156,7 @@ def extract_config_map_statements(
                 f"{key}: {_collapse_and_truncate_text(line)}",
                 workload,
                 value=_collapse_and_truncate_text(line),
+                file=key,
             )
 
 

@@ -74,7 +74,7 @@ def test_a_burst_of_errors_that_is_over_is_in_the_headline(compare_with_lines, l
 
 def test_errors_throughout_are_not_listed_as_unremarkable(compare_with_lines):
     text = compare_with_lines([(age, "ERROR ledger refused") for age in range(0, 1_800, 10)])
-    assert "ledger refused" in text.partition("no change was found")[0]
+    assert "ledger refused" in text.partition("other lines:")[0]
 
 
 def test_replicas_differ_by_what_they_logged_at_their_start(open_cluster):

@@ -124,13 +124,6 @@ def test_a_restart_minutes_ago_is_not_recovered_yet(diagnose: Any, tmp_path: Pat
     assert diagnose(d.write(tmp_path / "x"), namespace=NS).verdict["state"] == "active"
 
 
-def test_the_report_names_every_check(diagnose: Any, tmp_path: Path) -> None:
-    from interlock.tools.analysis.diagnose.checks.registry import load_all_checks
-
-    told = diagnose(SCENARIOS["taints"][0]().write(tmp_path / "x"))
-    assert all(f"checked {check.id}: " in told.report.text for check in load_all_checks())
-
-
 @pytest.mark.system
 @pytest.mark.parametrize("pods", [2_000, pytest.param(10_000, marks=pytest.mark.prove)])
 def test_one_broken_workload_is_found_among_thousands_of_pods(

@@ -107,7 +107,7 @@ def test_the_logs_of_ready_workloads_that_are_read_are_bounded(diagnose: Any, tm
         "not looked at: logs of 20 workloads whose pods are all ready; name one to read them"
         in told.data["limits"]
     )
-    assert "40 lines were read" in told.report.text
+    assert ", 40 log lines" in told.report.text
     assert gc.isenabled()
 
 
@@ -127,7 +127,7 @@ def test_beside_a_trouble_that_is_seen_fewer_logs_of_ready_workloads_are_read(
         "not looked at: logs of 9 workloads whose pods are all ready; name one to read them"
         in told.data["limits"]
     )
-    assert "22 lines were read" in told.report.text
+    assert ", 22 log lines" in told.report.text
 
 
 def test_kinds_are_read_ahead_once_each_and_what_fails_is_asked_again() -> None:

@@ -100,6 +100,4 @@ def test_a_rollout_elsewhere_at_the_beginning_changed_at_the_same_time(
     said = "Changed at the same time: Revision 4 of Deployment store/web changed"
     assert (said in told.verdict["summary"]) is told_so
     assert ("Changed at the same time: web (image" in told.data["brief"]) is told_so
-    assert (
-        any("apart from the cause: Revision 4" in each for each in told.verdict["ruled_out"]) is not told_so
-    )
+    assert any("also seen: Revision 4" in each for each in told.verdict["ruled_out"]) is not told_so

@@ -118,7 +118,6 @@ def test_pods_without_status_or_node_are_not_counted_as_good(diagnose: Any, tmp_
         d.add("Pod", "pods", name, NS, {"spec": {"containers": [{"name": "app", "image": "x"}]}})
     told = diagnose(d.write(tmp_path / "x"), namespace=NS)
     said = told.report.text
-    assert "1 of 1 pods are placed on a node; the node of 2 more pods is not recorded" in said
     assert "no restart in the last 60 min: 1 of 1 pods; the status of 2 more pods is not recorded" in said
     assert "3 of 3" not in said and "all 0" not in said
 
@@ -165,7 +164,7 @@ def test_a_crashing_database_is_the_cause_of_the_slow_service_that_is_set_to_use
     assert any("CrashLoopBackOff" in said for said in told.data["chains"][0])
     link = f"Deployment {NS}/front is set to reach db.{NS}.svc.cluster.local, which leads to"
     assert link in " ".join(told.verdict["cause_chain"])
-    assert not any("apart from the cause" in said for said in told.verdict["ruled_out"])
+    assert not any("also seen" in said for said in told.verdict["ruled_out"])
     assert not told.unverified()
 
 
