@@ -10,14 +10,14 @@ from dataclasses import replace
 
 from pydantic import JsonValue
 
-from interlock.agent.intake.words import extract_content_words, select_topic_words, tokenize_text
+from interlock.agent.intake.words import extract_content_words, select_topic_words
 from interlock.agent.investigation.cloud import get_alert_resource
 from interlock.agent.investigation.comparison import SubjectComparison
 from interlock.agent.investigation.diagnosis import CitedProblem, Diagnosis
 from interlock.agent.investigation.names import CONTROLLER_KINDS, parse_object_ref
 from interlock.agent.investigation.reader import Reader
 from interlock.agent.investigation.search import contains_word_or_synonym
-from interlock.agent.investigation.suspects import is_only_logged_warning, select_suspect_problems
+from interlock.agent.investigation.suspects import is_only_logged_warning
 from interlock.agent.report import wording
 from interlock.agent.report.cloud import describe_cloud_resource
 from interlock.agent.report.comparison import has_harm_ended, lead_with_comparison, name_suspect_change
@@ -60,10 +60,6 @@ def triage_alert(alert_fields: Mapping[str, JsonValue], reader: Reader) -> Reply
         problems = _find_problems_caused_by_resource(resource_id, diagnosis) or problems
         if not problems and (cloud_reply := describe_cloud_resource(resource_id, reader)):
             return cloud_reply
-    elif subject is None and alert.topic == "traffic":
-        problems = select_suspect_problems(
-            problems, tokenize_text(alert.full_text), alert.starts_at, reader.now
-        )
     is_quiet = not alert.firing and all(is_only_logged_warning(cited.problem) for cited in problems)
     if is_quiet and subject and has_harm_ended(comparison := SubjectComparison(reader, subject.namespace)):
         reply = lead_with_comparison(Reply((), subjects=(subject,)), comparison)

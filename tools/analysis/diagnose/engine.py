@@ -11,7 +11,7 @@ from itertools import pairwise
 
 from interlock.core.cancellation import iter_until_stopped
 from interlock.core.clusters.objects import ObjectRef
-from interlock.core.text.linear_regex import Pattern, compile_linear
+from interlock.core.text.linear_regex import compile_linear
 from interlock.tools.analysis.diagnose.causes.explain import apply_cause_rules
 from interlock.tools.analysis.diagnose.chains import (
     find_causal_links,
@@ -62,27 +62,6 @@ The clocks of two machines differ by some seconds, and logs are read by the minu
 """
 _OBJECT_NAME_PATTERN = compile_linear(r"[a-z0-9][a-z0-9-]*[a-z0-9]")
 _SEVERITY_RANK = {"critical": 2, "warning": 1, "info": 0}
-# Alert keywords and the checks that they point to. They only break ties between chains and prove nothing.
-_ALERT_KEYWORD_HINTS: tuple[tuple[Pattern, frozenset[str]], ...] = tuple(
-    (compile_linear(keyword_regex, ignore_case=True), frozenset(check_ids.split()))
-    for keyword_regex, check_ids in (
-        (r"crash|restart", "crash_loop oom_killed probe_failing"),
-        (r"\boom|memory", "oom_killed"),
-        (r"pending|schedul", "pending_resources pending_placement pending_volume"),
-        (r"image", "image_pull"),
-        (r"probe|unhealthy|not ?ready", "probe_failing node_not_ready pods_not_ready"),
-        (r"rollout|deployment.*progress", "rollout_stuck"),
-        (r"replica|scal", "replicas_mismatch quota_exceeded hpa usage_at_limit admission_denied"),
-        (r"\bnode\b|kubelet", "node_not_ready node_pressure"),
-        (r"\bjob\b|cronjob|backup", "failed_job cronjob_late"),
-        (r"evict", "evicted_pods node_pressure"),
-        (
-            r"5\d\d|5xx|error|latency|availability",
-            "connection_failure dns_failure application_errors certificate_expired",
-        ),
-        (r"volume|disk|pvc", "pending_volume pvc_filling volume_readonly"),
-    )
-)
 
 
 @dataclass(frozen=True)
@@ -523,14 +502,6 @@ def _describe_onset_order(cause: Finding, effect: Finding) -> str:
 
 def _build_chain_sort_key(context: DiagnosisContext, chain: Chain) -> tuple[object, ...]:
     root = chain.root
-    alert = context.scope.alert
-    alert_text = f"{alert.name} {alert.summary}" if alert else ""
-    hinted_check_ids = {
-        check_id
-        for keyword_pattern, check_ids in _ALERT_KEYWORD_HINTS
-        if keyword_pattern.search(alert_text)
-        for check_id in check_ids
-    }
     includes_named_target = any(
         finding.subject in context.targets and finding.subject.kind in ("Pod", "Node", "Job")
         for finding in chain.path
@@ -539,7 +510,6 @@ def _build_chain_sort_key(context: DiagnosisContext, chain: Chain) -> tuple[obje
         root.part == "fault",
         root.facts.get("fresh") != "no",
         root.category != "unknown",
-        any(finding.check in hinted_check_ids for finding in chain.path),
         includes_named_target,
         not _is_only_surplus_pod_failing(context, root),
         not _is_generic_log_of_healthy_workload(context, root),

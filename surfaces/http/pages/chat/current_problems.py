@@ -29,9 +29,8 @@ from interlock.core.evidence.provenance import CallRecord
 from interlock.core.formats.json_view import view_json
 from interlock.core.identity import Principal
 from interlock.core.policy import AuthzRequest
-from interlock.tools.analysis.diagnose.problem import parse_problems
+from interlock.tools.analysis.diagnose.problem import Problem, parse_problems
 from interlock.tools.analysis.diagnose.report.data import DiagnosisReport
-from interlock.tools.analysis.diagnose.report.stored_problems import StoredProblem
 from interlock.tools.analysis.fleet.diagnosis_slots import DiagnosisSlots, sample_deployments
 from interlock.tools.registry import ToolRunner
 
@@ -48,7 +47,7 @@ class CurrentProblems:
     is true if the reader may not see every namespace, or if the cluster stopped answering.
     """
 
-    troubles: tuple[StoredProblem, ...] = ()
+    troubles: tuple[Problem, ...] = ()
     problem: str = ""
     hint: str = ""
     is_partial: bool = False
@@ -156,12 +155,11 @@ class CurrentProblemsCache:
             failure = CurrentProblems(problem=redact(error.message), hint=redact(error.hint or ""))
             return _Diagnosis(self._monotonic(), failure, is_unreachable=isinstance(error, NoResponse))
         diagnosis = view_json(report.data)
-        troubles = (
-            StoredProblem.from_json(node) for node in diagnosis.get_children("verdict", "brief_facts")
-        )
-        active_troubles = tuple(trouble for trouble in troubles if trouble.active)[:MAX_PROBLEMS]
-        is_partial = bool(tool_runner.time_limits.find_interruption(cluster) or (sample and sample.warnings))
         data = report.parse_data(DiagnosisReport)
+        active_troubles = tuple(problem for problem in data.problems if problem.state == "active")[
+            :MAX_PROBLEMS
+        ]
+        is_partial = bool(tool_runner.time_limits.find_interruption(cluster) or (sample and sample.warnings))
         coverage = data.coverage.describe() if data.coverage else ""
         overview = CurrentProblems(
             active_troubles, is_partial=is_partial, caveat=data.caveat or "", coverage=coverage

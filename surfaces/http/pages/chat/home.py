@@ -21,7 +21,8 @@ from interlock.surfaces.http.pages.layout import (
 from interlock.surfaces.http.pages.navigation import CHAT_NAV, Site
 from interlock.surfaces.http.pages.style import ATTACHMENTS_SCRIPT, format_integrity_hash
 from interlock.surfaces.http.uploads import MAX_FILES
-from interlock.tools.analysis.diagnose.report.stored_problems import StoredProblem
+from interlock.tools.analysis.diagnose.problem import Problem
+from interlock.tools.analysis.diagnose.sentences import describe_problem_state
 from interlock.tools.analysis.sql.inputs import MAX_FILE_BYTES, TOO_LARGE_REASON
 
 EXAMPLE_QUESTIONS = ("what is broken?", "is there a runbook for OOMKilled?", "what can you do?")
@@ -165,7 +166,7 @@ def render_current_problems(
 ) -> Html:
     """Render the current problems, each with suggested questions.
 
-    Render example questions if nothing is wrong, beginning with `first_question`, or the error if the
+    Render example questions if there is none, beginning with `first_question`, or the error if the
     diagnosis failed.
     """
     suggestion = (
@@ -232,7 +233,7 @@ def _describe_cluster_state(overview: CurrentProblems) -> str:
     return f"{state}; read only in part" if overview.is_partial else state
 
 
-def _render_problem_card(trouble: StoredProblem, conversation: str, now: datetime, cluster: str = "") -> Html:
+def _render_problem_card(trouble: Problem, conversation: str, now: datetime, cluster: str = "") -> Html:
     name = trouble.subject.name
     place = f" in cluster {cluster}" if cluster else ""
     questions = (
@@ -240,7 +241,7 @@ def _render_problem_card(trouble: StoredProblem, conversation: str, now: datetim
         SuggestedQuestion(f"how do I fix {name}{place}?", "How to fix", f"{name}{place}"),
         SuggestedQuestion(f"what changed in {name}{place}?", "What changed", f"in {name}{place}"),
     )
-    prefix, _, condition = trouble.describe_state(now).partition(name)
+    prefix, _, condition = describe_problem_state(trouble, now).partition(name)
     condition_html = AnswerTextRenderer(now, lambda _: "").render_text(condition)
     return render_tag(
         "li",

@@ -7,8 +7,6 @@ from pathlib import Path
 
 import pytest
 
-from interlock.core.formats.json_view import JsonView
-from interlock.tools.analysis.diagnose.report.stored_problems import StoredProblem
 from tests.support.hours_of_logs import build_long_log
 from tests.tools.analysis.diagnose.diagnosing import Diagnose
 from tests.tools.analysis.diagnose.dump import Dump, Json, ago, waiting
@@ -101,9 +99,7 @@ def test_a_failing_canary_is_found_from_the_main_workload(briefs: Briefs) -> Non
 @pytest.mark.parametrize(("status", "weight"), [(200, "20"), (404, "0"), (404, "many")])
 def test_a_canary_that_works_or_gets_nothing_is_no_trouble(briefs: Briefs, status: int, weight: str) -> None:
     (brief,) = briefs(split(status, weight=weight))
-    assert (
-        StoredProblem.from_json(JsonView(brief)).describe_state() == f"{APP} ({NS}) has all its pods Ready."
-    )
+    assert brief["what"] == "has all its pods Ready"
 
 
 def test_a_service_on_a_standby_explains_the_refused_writes(briefs: Briefs) -> None:

@@ -5,8 +5,6 @@ from __future__ import annotations
 from pathlib import Path
 from typing import Any
 
-from interlock.core.formats.json_view import JsonView
-from interlock.tools.analysis.diagnose.report.stored_problems import StoredProblem
 from tests.tools.analysis.diagnose.dump import Dump, ago
 from tests.tools.analysis.diagnose.scenarios import APP, NS, H, two_nodes
 
@@ -105,8 +103,7 @@ def test_a_failed_job_was_over_with_the_next_that_succeeded(diagnose: Any, tmp_p
 
 def test_a_past_trouble_tells_its_time_once(diagnose: Any, tmp_path: Path) -> None:
     ended = {"terminated": {"exitCode": 1, "reason": "Error", "finishedAt": ago(33)}}
-    trouble = StoredProblem.from_json(JsonView(over(diagnose, back(1, last=ended), tmp_path)))
-    assert (trouble.started_at, trouble.what.count("13:27")) == (None, 1)
+    assert over(diagnose, back(1, last=ended), tmp_path)["what"].count("13:27") == 1
 
 
 def test_what_cannot_be_seen_is_not_called_well(diagnose: Any, tmp_path: Path) -> None:

@@ -7,7 +7,11 @@ import re
 
 import pytest
 
+from interlock.agent.runtime import open_runtime
+from interlock.core.identity import Principal
+from interlock.core.settings import Settings
 from tests.fakes.small_cluster import SmallCluster, crashing, pod_name
+from tests.support.database.migrated import migrated
 
 VERDICT_WORDS = re.compile(r"\bhealthy|nothing is wrong|unrelated|no known tie|apart from the cause", re.I)
 QUESTIONS = [{"namespace": "shop"}, {"namespace": "shop", "kind": "deployment", "name": "web"}]
@@ -158,3 +162,24 @@ def test_a_condition_of_a_listener_or_parent_counts(
 
     assert "malformed" in diagnose_with_status(bad_status)
     assert "malformed" not in diagnose_with_status({"True": "False", "False": "True"}[bad_status])
+
+
+@pytest.mark.system
+def test_a_dependency_that_the_asker_may_not_read_changes_nothing_that_they_see(tmp_path):
+    def diagnose_as_engineer(name, **state):
+        access = {"ask": [], "approve": ["sre"], "namespaces": {"dev": ["shop"]}}
+        with open_runtime(
+            Settings({"policy": {"access": access}}),
+            principal=Principal("oidc:ana", groups=("sre",)),
+            replay=add_database(build_shop(), **state).write(tmp_path / name),
+            state_dir=migrated(tmp_path / f"{name}-state"),
+            cache_dir=tmp_path / "cache",
+            environment={},
+        ) as runtime:
+            calls = runtime.calls(Principal("oidc:bo", groups=("dev",)), "")
+            reports = [calls.call_tool("diagnose", question) for question in QUESTIONS]
+        return [(report.data["verdict"]["state"], report.text, report.limits) for report in reports]
+
+    working = diagnose_as_engineer("working")
+    assert working == diagnose_as_engineer("broken", **crashing())
+    assert [state for state, *_ in working] == ["unknown", "unknown"]

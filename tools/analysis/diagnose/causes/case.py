@@ -7,10 +7,6 @@ from dataclasses import dataclass
 from datetime import datetime, timedelta
 
 from interlock.core.clusters.objects import KubeObject, ObjectRef, build_ref
-from interlock.core.clusters.pod_template import (
-    get_pod_spec,
-    list_claim_names,
-)
 from interlock.tools.analysis.changes.model import GIT_ACTOR, Change, ChangeKind
 from interlock.tools.analysis.changes.recorded_changes import list_recorded_changes, select_changes_in_effect
 from interlock.tools.analysis.changes.timeline import TimelineEntry, is_cosmetic_field
@@ -70,15 +66,6 @@ class Case:
         return self.workload in other_dependencies or bool(
             other_dependencies & self.context.get_dependencies(self.workload).keys()
         )
-
-    def has_shared_volume_claim(self, other_workload: ObjectRef) -> bool:
-        """Return whether the pods of both workloads mount the same PersistentVolumeClaim."""
-        other_object = self.context.workloads.get(other_workload)
-        if not other_object or other_workload.namespace != self.namespace:
-            return False
-        claim_names = set(list_claim_names(get_pod_spec(other_object)))
-        pods = self.context.list_workload_pods(self.workload)
-        return any(claim_names.intersection(list_claim_names(pod.spec)) for pod in pods)
 
     def list_suspect_peers(self, root: Finding) -> list[ObjectRef]:
         """List the called workloads whose changes may explain the error.

@@ -1,6 +1,4 @@
-"""Explains a problem by a change in load: a scaling, a Job that competes for a shared peer, or a suspended
-cleanup CronJob.
-"""
+"""Explains a problem by a change in load: a scaling, or a Job that competes for a shared peer."""
 
 from __future__ import annotations
 
@@ -13,11 +11,9 @@ from interlock.core.text.wording import format_time_of_day
 from interlock.tools.analysis.changes.edits import find_last_manual_scaling
 from interlock.tools.analysis.changes.model import Change
 from interlock.tools.analysis.diagnose.causes.case import CLOCK_TOLERANCE, Case, format_change_actor
-from interlock.tools.analysis.diagnose.findings.phrases import quote_excerpt, read_note_annotation
 from interlock.tools.analysis.diagnose.model import Chain, Statement, build_get_object_call
-from interlock.tools.analysis.diagnose.problem import Cause, Remedy, RemedyKind, Symptom
+from interlock.tools.analysis.diagnose.problem import Cause, Remedy, RemedyKind
 from interlock.tools.analysis.diagnose.sentences import format_name_with_namespace
-from interlock.tools.analysis.diagnose.triage.advice import build_finding_remedy
 
 _SCALING_WINDOW, _STARTUP_WINDOW = timedelta(minutes=20), timedelta(minutes=5)
 _CONTENTION_PATTERN = compile_linear(
@@ -25,7 +21,6 @@ _CONTENTION_PATTERN = compile_linear(
     r"|too many (?:requests|clients|connections)|connection slots",
     ignore_case=True,
 )
-_CLEANUP_NAME_PATTERN = compile_linear(r"clean|purge|prune|retention|vacuum|expire|housekeep|\bgc\b")
 
 
 def explain_by_scaling(case: Case, chain: Chain) -> Chain:
@@ -92,40 +87,5 @@ def explain_by_competing_job(case: Case, chain: Chain) -> Chain:
                 cause=Cause(certainty="likely", edge="address", subject=job, change=change, summary=summary),
                 statements=(*chain.statements, Statement(f"{job} is active", (build_get_object_call(job),))),
                 remedies=(stop_remedy,),
-            )
-    return chain
-
-
-def explain_by_suspended_cleanup_job(case: Case, chain: Chain) -> Chain:
-    """Explain a full disk by a suspended cleanup CronJob.
-
-    The CronJob must mount the same claim as the workload, or call the workload or one of its dependencies.
-    """
-    if chain.cause or case.symptom is not Symptom.DISK_FULL:
-        return chain
-    for cronjob in case.context.list_objects("cronjobs"):
-        cronjob_ref = build_ref(cronjob)
-        if (
-            cronjob.get_bool("spec", "suspend")
-            and _CLEANUP_NAME_PATTERN.search(cronjob_ref.name)
-            and (case.has_shared_volume_claim(cronjob_ref) or case.has_shared_dependency(cronjob_ref))
-        ):
-            name, note = (
-                format_name_with_namespace(cronjob_ref, implied_namespace=case.namespace),
-                read_note_annotation(cronjob),
-            )
-            summary = f"CronJob {name}, which frees space, is suspended{f': {quote_excerpt(note, 100)}' if note else ''}."
-            resume_remedy = Remedy(
-                kind=RemedyKind.RESUME, target=cronjob_ref, summary=f"resume {name}", action="cronjob-resume",
-                arguments={"namespace": cronjob_ref.namespace, "name": cronjob_ref.name},
-            )  # fmt: skip
-            return replace(
-                chain,
-                cause=Cause(certainty="likely", edge="reference", subject=cronjob_ref, summary=summary),
-                statements=(
-                    *chain.statements,
-                    Statement(f"{cronjob_ref} is suspended", (build_get_object_call(cronjob_ref),)),
-                ),
-                remedies=(resume_remedy, *build_finding_remedy(chain.root)),
             )
     return chain

@@ -1,4 +1,4 @@
-"""Guesses which stopped workload produces the data that a healthy workload lacks.
+"""Links a stopped workload to a ready one that lacks data, if that names it or both use one data resource.
 
 A cluster does not record this relationship, so every link found here is only probable.
 """
@@ -24,45 +24,6 @@ STALE_DATA_PATTERN = compile_linear(
     ignore_case=True,
 )
 """Matches the phrases that programs and monitors use to report stale data."""
-_NAME_PART_PATTERN = compile_linear(r"[a-z][a-z0-9]{2,}")
-_GENERIC_NAME_PARTS = frozenset(
-    [
-        "api",
-        "app",
-        "batch",
-        "builder",
-        "consumer",
-        "cron",
-        "daily",
-        "data",
-        "export",
-        "exporter",
-        "feed",
-        "generator",
-        "hourly",
-        "import",
-        "importer",
-        "ingest",
-        "job",
-        "loader",
-        "main",
-        "nightly",
-        "pipeline",
-        "prod",
-        "producer",
-        "publisher",
-        "refresh",
-        "server",
-        "service",
-        "sync",
-        "task",
-        "update",
-        "updater",
-        "web",
-        "worker",
-    ]
-)
-"""Name parts that describe a workload's role and not the data that it handles."""
 _RESOURCE_IDENTIFIER_PATTERN = compile_linear(r"[\w-]+[/:._-][\w/:._-]*\w{2}")
 _MAX_SHARING_WORKLOADS = 3
 
@@ -77,40 +38,11 @@ def explain_producer_consumer_link(context: DiagnosisContext, cause: Finding, ef
     if producer == consumer or (consumer in context.workloads and not has_all_pods_ready(context, consumer)):
         return ""
     reported_text = effect.facts.get("said", "")
-    if shared_word := _find_mentioned_producer_word(producer.name, reported_text, consumer.name):
-        return f"{effect.subject} speaks of {shared_word}, and {producer} does not run"
+    if contains_whole_name(reported_text, producer.name):
+        return f"{effect.subject} speaks of {producer.name}, and {producer} does not run"
     if shared_setting := _find_shared_data_resource(context, producer, consumer):
         return f"{producer} and {consumer} are both set to use {shared_setting}"
-    if STALE_DATA_PATTERN.search(reported_text) and _find_stopped_workloads(context, consumer.namespace) == {
-        producer
-    }:
-        return f"{producer} is the only workload of namespace {producer.namespace} that does not run"
     return ""
-
-
-def _find_mentioned_producer_word(producer_name: str, reported_text: str, consumer_name: str) -> str:
-    """Return a word of the producer's name that appears in the text reported about the consumer, or ''.
-
-    A word that is also in the consumer's name counts only if the text reports stale data.
-    """
-    if contains_whole_name(reported_text, producer_name):
-        return producer_name
-    reported_words = {
-        word.removesuffix("s") for word in _NAME_PART_PATTERN.list_matched_strings(reported_text.lower())
-    }
-    consumer_words = (
-        set()
-        if STALE_DATA_PATTERN.search(reported_text)
-        else {word.removesuffix("s") for word in _NAME_PART_PATTERN.list_matched_strings(consumer_name)}
-    )
-    distinctive_words = (
-        word
-        for word in _NAME_PART_PATTERN.list_matched_strings(producer_name)
-        if word not in _GENERIC_NAME_PARTS
-    )
-    return next(
-        (word for word in distinctive_words if word.removesuffix("s") in reported_words - consumer_words), ""
-    )
 
 
 def _find_shared_data_resource(context: DiagnosisContext, producer: ObjectRef, consumer: ObjectRef) -> str:
@@ -146,17 +78,3 @@ def _collect_configured_data_resources(context: DiagnosisContext, ref: ObjectRef
         if _RESOURCE_IDENTIFIER_PATTERN.match(value := variable.get_text("value"))
     }
     return identifiers.union(list_claim_names(spec)) - {""}
-
-
-def _find_stopped_workloads(context: DiagnosisContext, namespace: str) -> set[ObjectRef]:
-    """Return the namespace's workloads that have a pod that is not ready, not completed and not being
-    deleted.
-    """
-    return {
-        pod.workload
-        for pod in context.pods
-        if pod.ref.namespace == namespace
-        and not pod.ready
-        and not pod.has_succeeded
-        and pod.deletion_time is None
-    }

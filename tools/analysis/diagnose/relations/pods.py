@@ -9,7 +9,6 @@ from interlock.tools.analysis.diagnose.model import Finding
 from interlock.tools.analysis.diagnose.relations.groups import LOG_CHECKS, UNSPECIFIC_CHECKS
 
 _WAITING_PATTERN = compile_linear(r"\bwait(?:s|ing) (?:for|on|until)\b", ignore_case=True)
-_BUILD_JOB_PATTERN = compile_linear(r"build|image|publish|push")
 _KILLED_EXIT_CODES = frozenset({"137", "143", "0", ""})
 """Exit codes of a container that was stopped from outside.
 
@@ -45,16 +44,6 @@ def link_failing_probe_to_killed_container(context: DiagnosisContext, cause: Fin
     ):
         return ""
     return link_findings_of_same_pod(context, cause, effect)
-
-
-def link_failed_build_to_missing_image(context: DiagnosisContext, cause: Finding, effect: Finding) -> str:
-    """Link a failed build job to a missing image, if the job's name contains the workload's name."""
-    job_name, workload_name = cause.workload.name, effect.workload.name
-    return (
-        f"{cause.workload} is named after {workload_name}, and failed"
-        if _BUILD_JOB_PATTERN.search(job_name) and workload_name in job_name
-        else ""
-    )
 
 
 def link_crash_to_failing_probe(context: DiagnosisContext, cause: Finding, effect: Finding) -> str:

@@ -342,8 +342,6 @@ def _iter_report_lines(
     yield from sentences
     for moment in verdict.timeline:
         yield f"{format_time(moment.at)} {moment.statement.text}"
-    for edge in diagnosed.edges[:40]:
-        yield f"{edge.cause.check} of {edge.cause.subject} led to {edge.effect.check} of {edge.effect.subject}: {edge.reason}"
     for finding in diagnosed.side_findings[:20]:
         if build_coincidence_statement(finding).text not in claims:
             yield f"also seen: {finding.headline.text}"
@@ -353,8 +351,6 @@ def _iter_report_lines(
 
 
 def _summarize_findings(findings: Sequence[Finding]) -> str:
-    if active_count := sum(finding.state == "active" and not finding.is_note for finding in findings):
-        return f"{active_count} active"
     outcomes = [f"a note: {finding.headline.text}" for finding in findings if finding.is_note]
     outcomes += [f"over now: {finding.headline.text}" for finding in findings if finding.state == "recovered"]
     return outcomes[0] if outcomes else ""

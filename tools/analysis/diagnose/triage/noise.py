@@ -17,12 +17,10 @@ from interlock.core.clusters.objects import ObjectRef
 from interlock.core.text.linear_regex import compile_linear
 from interlock.tools.analysis.diagnose.check import Trait
 from interlock.tools.analysis.diagnose.checks.registry import select_check_ids
-from interlock.tools.analysis.diagnose.findings.phrases import quote_excerpt
 from interlock.tools.analysis.diagnose.findings.workload_state import has_all_pods_ready
 from interlock.tools.analysis.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.analysis.diagnose.inputs.log_history import PERSISTENT_ERROR_PATTERN
 from interlock.tools.analysis.diagnose.model import Finding
-from interlock.tools.analysis.diagnose.triage.annotation_notes import find_annotation_excusing_error
 from interlock.tools.analysis.diagnose.triage.call_success import find_called_url, has_call_succeeded
 from interlock.tools.sources.logs.telemetry import is_telemetry_backend, is_telemetry_export_line
 
@@ -62,12 +60,6 @@ def demote_if_log_noise(context: DiagnosisContext, finding: Finding) -> Finding:
     if not _can_be_noise(finding):
         return finding
     noise_reason = _explain_why_errors_are_harmless(context, finding)
-    if (
-        not noise_reason
-        and finding.state == "active"
-        and (note := find_annotation_excusing_error(context, finding))
-    ):
-        noise_reason = f"a note says {quote_excerpt(note, 150)}"
     return _mark_finding_as_noise(finding, noise_reason) if noise_reason else finding
 
 
