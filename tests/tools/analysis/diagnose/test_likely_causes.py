@@ -12,7 +12,7 @@ from tests.tools.analysis.diagnose.scenarios import APP, NS, H, two_nodes
 
 POD = f"{APP}-{H}-aaaaa"
 PRODUCER, P = "feature-export", "7b7b7b7b7"
-OLD = [(m, f"WARN features are {50 - m} minutes old") for m in (30, 20, 10, 1)]
+OLD = [(m, f"WARN {PRODUCER} features are {50 - m} minutes old") for m in (30, 20, 10, 1)]
 
 
 def crashed(name: str = PRODUCER, code: int = 1, **spec: Any) -> Dump:
@@ -44,7 +44,7 @@ def test_old_data_is_probably_there_because_its_producer_crashes(diagnose: Any, 
 def test_a_firing_monitor_of_a_ready_workload_leads_to_the_producer_it_speaks_of(
     diagnose: Any, tmp_path: Path
 ) -> None:
-    told = of_the_consumer(diagnose, crashed().monitor("cart feature age", "Alert"), tmp_path)
+    told = of_the_consumer(diagnose, crashed().monitor("cart data age of feature-export", "Alert"), tmp_path)
     assert told.verdict["state"] == "active"
     assert "probably because feature-export" in told.verdict["brief_facts"][0]["what"]
 
@@ -60,6 +60,11 @@ def test_a_monitor_that_nothing_ties_to_a_crash_is_not_explained_by_it(diagnose:
     told = of_the_consumer(diagnose, crashed("mailer").monitor("cart latency", "Alert"), tmp_path)
     assert told.verdict["state"] == "unknown"
     assert told.data["brief"].endswith("No known cause explains it.")
+
+
+def test_a_shared_word_makes_no_cause(diagnose: Any, tmp_path: Path) -> None:
+    told = of_the_consumer(diagnose, crashed().monitor("cart feature age", "Alert"), tmp_path)
+    assert PRODUCER not in told.data["brief"]
 
 
 def test_asked_about_the_namespace_the_producer_comes_first(diagnose: Any, tmp_path: Path) -> None:

@@ -217,11 +217,11 @@ def test_errors_that_stopped_while_the_work_went_on_are_over(problems: Problems)
     assert [problem.state for problem in problems(serving(range(8, 20), 400))] == ["recovered"]
 
 
-def test_an_error_that_a_note_calls_normal_is_no_problem(problems: Problems) -> None:
+def test_an_error_that_a_note_calls_normal_is_still_reported(problems: Problems) -> None:
     d = app(Dump(), "web", "ERROR till 17 is offline")
     assert problems(d)
     d.objects[NS, "deployments"][0]["metadata"]["annotations"] = {"note": "'is offline' is normal at night"}
-    assert not problems(d)
+    assert problems(d)
 
 
 def test_the_500_of_a_peer_is_not_the_callers_own_code(problems: Problems) -> None:

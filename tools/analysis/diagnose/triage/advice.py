@@ -99,7 +99,9 @@ def choose_chain_remedies(context: DiagnosisContext, chain: Chain) -> tuple[Reme
             root_remedies = (Remedy(kind=RemedyKind.REVERT_EDIT, target=root.workload, summary=step),)
     elif rollout and rollout.previous_revision and not stops_all_pods:
         previous_revision = rollout.previous_revision
-        fixes = (remedy for remedy in root_remedies if remedy.kind is not RemedyKind.INVESTIGATE)
+        # A new pod has the same template, so deleting one would bring the fault back.
+        useless_kinds = (RemedyKind.INVESTIGATE, RemedyKind.DELETE_POD)
+        fixes = (remedy for remedy in root_remedies if remedy.kind not in useless_kinds)
         return (
             build_rollback_remedy(
                 rollout.subject, previous_revision, f"roll back to revision {previous_revision}"
