@@ -27,12 +27,15 @@ _OMISSION_NOTE = (
 )
 
 
-def format_review_evidence(evidence_by_id: Mapping[str, Evidence], statements: Sequence[str]) -> list[str]:
+def format_review_evidence(
+    evidence_by_id: Mapping[str, Evidence], ids_by_statement: Mapping[str, Sequence[str]]
+) -> list[str]:
     """Return a block for each result. The short ones go first, and leave their share to the longer ones."""
     blocks_by_id: dict[str, str] = {}
     remaining_characters = MAX_REVIEW_CHARACTERS
     for display_id, evidence in sorted(evidence_by_id.items(), key=lambda pair: len(pair[1].full_text)):
         share = remaining_characters // (len(evidence_by_id) - len(blocks_by_id))
+        statements = [text for text, ids in ids_by_statement.items() if display_id in ids or not ids]
         lines = select_review_lines(evidence, statements, min(share, _MAX_RESULT_CHARACTERS))
         subject = f", about {evidence.subject}" if evidence.subject else ""
         title = f"{display_id} is {format_tool_call(evidence)}{subject}, read at {format_time(evidence.taken_at)}:"

@@ -142,11 +142,15 @@ class StatementChecker:
         """Put the statements in doubt to the reviewer. `supports` has all statements of the answer."""
         if self.has_unreadable_review:
             return Reading([None] * len(statements))
-        texts = [
-            " ; ".join([statement.text, *statement.calculations, *statement.context[-1:]])
-            for statement in statements
-        ]
-        blocks = format_review_evidence(self._select_review_evidence(statements, supports), texts)
+        ids_by_text: dict[str, list[str]] = {}
+        for statement in statements:
+            # Its operands and the text before it may say which line it means.
+            for text in (
+                statement.text,
+                " ; ".join([statement.text, *statement.calculations, *statement.context[-1:]]),
+            ):
+                ids_by_text.setdefault(text, []).extend(supports[statement].evidence_ids)
+        blocks = format_review_evidence(self._select_review_evidence(statements, supports), ids_by_text)
         if self.conversation:
             blocks.append(quote_lines("The conversation:", self.conversation.splitlines()))
         if answer:
