@@ -55,7 +55,7 @@ def test_exactly_the_totals_of_a_report_are_left_out():
         ("a,120\nTotal,120", 1, 120, "left out"),
         ("a,120\nb,35\nTotal,40", 3, 195, "despite their label"),
         ("a,120\nTotal Energies,120", 2, 240, "despite their label"),
-        ("a,120\nb,35\nSumme,155", 3, 310, "is the sum of all others"),
+        ("a,120\nb,35\nSumme,155", 3, 310, "a sum counts again: row 3 (155)"),
     ],
 )
 def test_label_and_arithmetic_must_agree_and_the_result_says_so(runtime, rows, row_count, cost, note):

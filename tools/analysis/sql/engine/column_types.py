@@ -13,13 +13,12 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, replace
-from math import isclose
 from typing import Any
 
 import duckdb
 
 from interlock.core.formats.large_json import encode_compact_json
-from interlock.tools.analysis.sql.engine.syntax import quote_name
+from interlock.tools.analysis.sql.engine.possible_totals import iter_total_notes
 from interlock.tools.analysis.sql.files.packing import PackedTable, unpack_cells
 from interlock.tools.analysis.sql.messages import FLAG, JSON, REAL, TEXT, TIME, WHOLE
 
@@ -73,13 +72,9 @@ def iter_column_notes(
     for name, conversion in conversions.items():
         if conversion.doubt:
             yield f"{name} {conversion.doubt}"
-        if conversion.type not in (TEXT, TIME, FLAG, JSON):
-            cell = f"{quote_name(name)}::DOUBLE"
-            query = f"SELECT count({cell}), sum({cell}), first({cell}), last({cell}) FROM {quote_name(table)}"
-            ((count, total, *numbers),) = connection.execute(query).fetchall()
-            for place, number in zip(("first", "last"), numbers, strict=True):
-                if count > 2 and number and isclose(total, 2 * number, rel_tol=0.0005):
-                    yield f"The {place} row's {name}, {number:.15g}, is the sum of all others. It counts, as its label does not say total."
+    other_types = (TEXT, TIME, FLAG, JSON)
+    number_columns = [name for name, conversion in conversions.items() if conversion.type not in other_types]
+    yield from iter_total_notes(connection, table, number_columns)
 
 
 class _ColumnProbe:
