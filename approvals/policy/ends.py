@@ -261,10 +261,11 @@ def add_overlap_warnings(plan: EndPlan, change_store: ChangeStore) -> EndPlan:
         require_nested_end(change_store, cluster, plan.end)
         return plan
     kept_end = plan.kept_proposal.end if plan.kept_proposal else None
+    # A task has no versions, and a creation or a deletion has only one.
+    patches = [write for write in preview.writes if isinstance(write, Patch)]
     fields = {
         (Target(cluster, write.kind, write.namespace, write.name), changed_field.dotted_path)
-        for write, versions in zip(preview.writes, preview.versions, strict=False)
-        if isinstance(write, Patch)
+        for write, versions in zip(patches, filter(all, preview.versions), strict=False)
         for changed_field in list_returned_fields(*versions)
     }
     warnings = [

@@ -1,5 +1,6 @@
 """What an end adds to a preview: its time, its reversals in their order, and the stricter direction's risk."""
 
+from copy import deepcopy
 from dataclasses import FrozenInstanceError, replace
 from datetime import UTC, datetime, timedelta
 
@@ -8,6 +9,7 @@ import pytest
 from interlock.approvals.framework.errors import ManagedByGitOps, NothingToDo
 from interlock.approvals.framework.model import Assessment, Target
 from interlock.approvals.policy import ends
+from interlock.core.assessment.model import ChangeFinding
 from interlock.core.errors import BadInput, Forbidden, PolicyDenied
 from interlock.core.policy.change_rules import ImpliedAction
 from tests.approvals.tasks.gate import build_edit_step, build_step
@@ -278,3 +280,43 @@ def test_a_gap_of_either_direction_counts(gate):
     assert plan_end_of_mild_change(gate, request, has_gaps=True).preview.assessment.has_gaps
     gate.board.list_objects = refuse_lists
     assert plan_end_of_mild_change(gate, request).preview.assessment.has_gaps
+
+
+def test_even_a_note_of_lost_data_refuses_an_end():
+    with pytest.raises(PolicyDenied, match="could lose data"):
+        ends._reject_loss(
+            [ChangeFinding(rule="data-lost", level="note", subject="web", text="It hides data.")]
+        )
+
+
+@pytest.mark.parametrize("is_kept", [False, True])
+def test_going_back_to_a_kept_revision_weakens_nothing(gate, is_kept):
+    if is_kept:
+        revision = gate.board.objects["replicasets.apps", "shop", "web-1"]
+        revision["spec"]["template"] = deepcopy(gate.get_workload("web")["spec"]["template"])
+    else:
+        del gate.board.objects["replicasets.apps", "shop", "web-1"]
+    container = {"name": "app", "readinessProbe": {"exec": {"command": ["true"]}}}
+    plan = plan_end(gate, build_edit(DEPLOYMENTS, "web", template={"spec": {"containers": [container]}}))
+    assert bool(plan.end.harms) is not is_kept
+
+
+@pytest.mark.parametrize("name", ["run-task", "delete-job", "create-object", "cronjob-run"])
+def test_a_step_that_patches_nothing_hides_no_warning_of_a_later_step(gate, name):
+    change = gate.make_until(SCALE_UP)
+    plan = plan_end(gate, build_steps(CLUSTER_REQUESTS[name], build_scale("ranker", 4)), "")
+    assert ends.add_overlap_warnings(plan, gate.change_store).preview.warnings[0].startswith(change.id)
+    plan = replace(plan, preview=replace(plan.preview, writes=()))
+    assert ends.add_overlap_warnings(plan, gate.change_store) == plan
+
+
+@pytest.mark.parametrize("key", ["replicas", "minReplicas", "maxReplicas", "size"])
+def test_going_back_to_the_earlier_count_of_a_custom_kind_raises_no_risk(gate, key):
+    resource, edits = "pools.example.com", gate.settings.edits
+    edits = edits.model_copy(update={"kinds": {resource: edits.kinds[POLICIES]}})
+    gate.settings = gate.settings.model_copy(update={"edits": edits})
+    gate.board.put(
+        resource, "shop", "a", apiVersion="example.com/v1", kind="Pool", spec={"workers": {key: 1}}
+    )
+    plan = plan_end_of_mild_change(gate, build_edit(resource, "a", workers={key: 2}))
+    assert plan.has_fixed_quorum is (key == "size")
