@@ -26,6 +26,7 @@ from interlock.core.authorization import AuthzDecision
 from interlock.core.clusters.object_diff import diff_objects
 from interlock.core.store.tables import change as change_table
 from interlock.core.store.tables import decision
+from tests.approvals.tasks.gate import build_step
 from tests.support.gate.action_cases import CLUSTER_REQUESTS
 from tests.support.gate.ends import APPLICATIONS, EndGate, build_scale, build_steps
 from tests.support.gate.machine_stores import on_sqlite
@@ -178,3 +179,30 @@ def test_a_proposal_expires_at_its_end_and_the_builder_refuses_what_cannot_end(g
         "chg-1", request, cluster="prod", namespace="shop", conversation="", expires_at=change.expires_at
     )
     assert "cannot have an end" in gate.workflow.create_proposal("chg-1").note
+
+
+def test_a_return_reads_each_step_back_and_reports_one_that_did_not_hold(gate):
+    def build_limit(size):
+        return build_step(
+            "set-resources", kind="Deployment", name="web", container="app", limits={"memory": size}
+        )
+
+    def overwrite_count(key):
+        gate.board.run_controllers(key)
+        gate.get_workload("ranker")["spec"]["replicas"] = 3
+
+    change = gate.make_until(build_steps(build_limit("9Gi"), build_limit("10Gi"), build_scale("ranker", 3)))
+    attempt = gate.request_other_end("end-change", change)
+    gate.board.landed = overwrite_count
+    assert gate.executor.execute_change(attempt.id) == "FAILED"
+    attempt = gate.reload(attempt)
+    assert attempt.note == "Deployment shop/ranker does not hold its earlier values"
+    assert "checked with the next step" not in attempt.outcome.evidence
+
+
+def test_a_step_stops_if_what_it_is_bound_to_changed_during_an_earlier_step(gate):
+    change = gate.request_steps(build_scale("ranker", 3), CLUSTER_REQUESTS["rollout-restart"])
+    gate.board.at_write = lambda: gate.get_workload("web")["spec"].update(
+        strategy={"rollingUpdate": {"maxSurge": 1}}
+    )
+    assert "spec.strategy" in gate.run_change(change).note and len(gate.board.written) == 1

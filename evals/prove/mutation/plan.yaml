@@ -60,6 +60,34 @@ targets:
     tests: [tests/approvals/review/test_returns.py]
   - module: interlock.approvals.actions.gitops_pause
     tests: [tests/approvals/actions/test_gitops_pause.py]
+  - module: interlock.approvals.execution.end_claims
+    tests: [tests/approvals/execution/test_end_claims.py]
+  - module: interlock.approvals.actions.restore_fields
+    tests: [tests/approvals/actions/test_restore_fields.py]
+  - module: interlock.approvals.review.end_schedule
+    tests: [tests/approvals/review/test_end_schedule.py]
+  - module: interlock.approvals.review.remaining_undo
+    tests: [tests/approvals/review/test_remaining_undo.py]
+  - module: interlock.approvals.policy.reach
+    tests: [tests/approvals/policy/test_reach.py]
+  - module: interlock.approvals.framework.lost_writes
+    tests: [tests/approvals/framework/test_lost_writes.py]
+  - module: interlock.approvals.execution.outdated
+    tests: [tests/approvals/execution/test_outdated.py]
+  - module: interlock.approvals.framework.effect_fields
+    tests: [tests/approvals/framework/test_bound_fields.py]
+  - module: interlock.approvals.actions.end_change
+    tests: [tests/approvals/actions/test_end_change.py]
+  - module: interlock.approvals.actions.rerun_job
+    tests: [tests/approvals/actions/test_job_copies.py]
+  - module: interlock.approvals.framework.job_starts
+    tests: [tests/approvals/framework/test_started_jobs.py]
+  - module: interlock.approvals.framework.job_endings
+    tests: [tests/approvals/framework/test_started_jobs.py]
+  - module: interlock.approvals.policy.expected_approvals
+    tests: [tests/approvals/policy/test_expected_approvals.py]
+  - module: interlock.approvals.state.endings
+    tests: [tests/approvals/state/test_endings.py]
   - module: interlock.approvals.state.states
     tests:
       - tests/approvals/state/test_states.py
@@ -103,6 +131,7 @@ targets:
     tests:
       - tests/approvals/execution/test_preflight.py
       - tests/approvals/execution/test_reassessment.py
+      - tests/approvals/policy/test_night_rule.py::test_a_return_rests_on_the_night_rule_and_needs_no_firing_alert
       - tests/approvals/execution/test_checked_calls.py
       - tests/approvals/policy/test_urgent_fixes.py::test_one_approval_does_not_cover_a_workload_that_has_become_large
       - tests/approvals/execution/test_signed_writes.py::test_a_proposal_that_signed_no_writes_is_stale_and_names_the_next_step
@@ -142,6 +171,7 @@ targets:
   - module: interlock.approvals.review.proposal_builder
     tests:
       - tests/approvals/review/test_proposal_builder.py
+      - tests/approvals/actions/test_silence_readers.py::test_a_bundle_hides_only_the_silence_of_a_forbidden_namespace
       - tests/approvals/test_ends.py::test_keeping_needs_as_many_people_as_the_change
       - tests/approvals/test_ends.py::test_a_duration_counts_from_the_run
       - tests/approvals/test_ends.py::test_a_change_during_our_pause_needs_an_end_within_it[1h]
@@ -171,6 +201,8 @@ targets:
     tests:
       - tests/approvals/sequences/test_steps.py
       - tests/approvals/sequences/test_stuck_pod.py
+      - tests/approvals/test_signed_returns.py::test_a_return_reads_each_step_back_and_reports_one_that_did_not_hold
+      - tests/approvals/test_signed_returns.py::test_a_step_stops_if_what_it_is_bound_to_changed_during_an_earlier_step
       - tests/approvals/test_ends.py::test_a_return_goes_on_past_a_rollout_that_fails
       - tests/approvals/test_ends.py::test_a_lost_write_that_another_change_has_set_back_is_not_called_unmade[later_steps1]
       - tests/approvals/test_ends.py::test_pods_restart_after_their_configuration_is_back
@@ -208,6 +240,7 @@ targets:
       - tests/approvals/policy/test_places.py
       - tests/approvals/policy/test_urgent_fixes.py
       - tests/approvals/edits/test_routine_changes.py
+      - tests/approvals/policy/test_target_record.py::test_taking_back_growth_of_the_last_day_is_routine
       - tests/approvals/policy/test_target_record.py::test_small_changes_add_up_until_a_full_quorum_approves
   - module: interlock.approvals.policy.source_readers
     tests:
@@ -330,3 +363,30 @@ explained:
   "can_sign_alone: if not proposal.confined_to or person.id in effective_policy.collect_linked_ids(: not proposal.confined_to or person.id in effective_policy.collect_linked_ids(*proposal.earlier_authors) -> person.id in effective_policy.collect_linked_ids(*proposal.earlier_authors)": without this shortcut a later test gives the same answer
   "EffectivePolicy.can_sign_alone: if not alone_groups:: if -> if False": without this shortcut a later test gives the same answer
   "PreflightValidator._resolve_action_and_connection: write_digests=proposal.writes or (),: proposal.writes or () -> proposal.writes": a proposal that signed no writes was refused before
+  "_EndAction.resolve_target: return Target(args.cluster, \"changes\", \"\".join(args.namespaces[:1]), args.change): '' -> 'XX'": at most one text is joined
+  "KeepChange.preview_offline: def preview_offline(self, args: EndArgs, context: ActionContext, *, allow_owned: bool = False) -> Preview:: False -> True": the argument is not used
+  "KeepChange.preview_with_dry_run: self, args: EndArgs, context: ActionContext, previewer: Previewer, *, allow_owned: bool = False: False -> True": the argument is not used
+  "RestoreArgs: restarted_at: str = \"\": '' -> 'XX'": the arguments of a return always name it, and the executor refuses any others
+  "RestoreFields.compute_blast_radius: predict_object_after_write(self.write(args, observed), observed.object.raw) or {}: predict_object_after_write(self.write(args, observed), observed.object.raw) or {} -> predict_object_after_write(self.write(args, observed), observed.object.raw)": a patch of an object always gives an object; the default is for the type checker
+  "describe_held_rollout: return \"; \".join(build_unreplaced_pod_warnings(subject)): '; ' -> 'XX; '": there is at most one warning to join
+  "_LastCheck: state_digest: str = \"\": '' -> 'XX'": neither text is a digest
+  "SequenceRun._run_return: return self.build_result(self._get_record(failed_steps[0]).evidence.partition(\"\\n\")[0]): '\\n' -> 'XX\\n'": only how many lines of the evidence the note of a failed return quotes
+  "read_effect_fields: after = KubeObject(predict_object_after_write(write, subject.raw) or {}): predict_object_after_write(write, subject.raw) or {} -> predict_object_after_write(write, subject.raw)": a patch of an object always gives an object; the default is for the type checker
+  "_read_replacement_template: kind, name = pod.controller or (\"\", \"\"): '' -> 'XX'": neither text is a kind that replaces pods, so the name is not used
+  "has_other_stamp: subject = cluster.get(target.kind, target.name, target.namespace or None): target.namespace or None -> target.namespace": the reader takes an empty namespace as none
+  "concerns_node_access: subjects = [KubeObject(version) for pair in preview.versions for version in pair if version]: without if version": an empty object has no access to a node and steers nothing
+  "collect_addressed_namespaces: if not after:: if -> if False": an empty object has no hosts
+  "collect_addressed_namespaces: old_hosts = Counter(_iter_hosts(\"\", read_content(before)) if before else ()): _iter_hosts('', read_content(before)) if before else () -> _iter_hosts('', read_content(before))": an empty object has no hosts
+  "collect_addressed_namespaces: old_hosts = Counter(_iter_hosts(\"\", read_content(before)) if before else ()): '' -> 'XX'": an empty object has no hosts
+  "collect_addressed_namespaces: new_hosts = Counter(_iter_hosts(\"\", read_content(after))) - old_hosts: '' -> 'XX'": a document is a mapping, whose entries bring their own keys
+  "_steers_workload: return False: return -> return None": the caller only tests whether it is true
+  "_iter_hosts: yield from ((key, host) for host, _ in iter_setting_hosts(Setting(key, value.lower(), \"\"))): '' -> 'XX'": the place of a setting is not read here
+  "_iter_host_namespaces: if (target := alias.get_text(\"spec\", \"externalName\").rstrip(\".\")) and host not in aliases:: '.' -> 'XX.'": the API server accepts only lower-case host names, so none ends with X
+  "EndSchedule._skip_return: undo_columns = {}: undo_columns = None": the columns are only written if they are true
+  "EndSchedule._store_step: if ending and step.is_news:: ending and step.is_news -> step.is_news": a step that is news always has an ending; the test is for the type checker
+  "EndSchedule._store_step: if ending and step.starts_return:: ending and step.starts_return -> step.starts_return": a step that starts a return always has an ending; the test is for the type checker
+  "build_undo_columns: replace(record, stage=\"not made\") if number in back_numbers else record: 'not made' -> 'XXnot made'": the undo only asks whether a step is applied, and these records are not stored
+  "GitOpsPause.read_current_state: paused_deployer = predict_object_after_write(self.write(args, observed), deployer.raw) or {}: predict_object_after_write(self.write(args, observed), deployer.raw) or {} -> predict_object_after_write(self.write(args, observed), deployer.raw)": a patch of an object always gives an object; the default is for the type checker
+  "OutdatedProposals.close_outdated: reason = \"\": reason = None": the reason is only tested for being true
+  "OutdatedProposals._find_reason: return \"\": return -> return None": the caller only tests whether it is true
+  "add_overlap_warnings: for write, versions in zip(patches, filter(all, preview.versions), strict=False): without strict=False": that is the default

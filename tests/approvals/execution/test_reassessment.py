@@ -9,7 +9,7 @@ from interlock.approvals.execution import preflight
 from interlock.approvals.policy.checks import ProposalInvalid
 from interlock.core.policy.change_rules import STARTING_SWITCHES
 from tests.support.gate.action_cases import CLUSTER_REQUESTS
-from tests.support.gate.ends import open_end_gate
+from tests.support.gate.ends import build_scale, open_end_gate
 from tests.support.gate.night import activate_signed_bundle
 from tests.support.gate.properties.shop import build_edit
 
@@ -61,3 +61,44 @@ def test_more_pods_can_outgrow_a_quorum_or_a_place(gate, is_confined):
     assert reason == "the change would now touch 55 pods, which needs more approvers"
     reason = preflight.describe_other_effect(replace(validated.proposal, diff="0"), preview)
     assert reason == "the same change would change something else now"
+
+
+def test_more_pods_end_signing_alone_even_if_the_quorum_stays(gate):
+    places = [{"cluster": "prod", "groups": ["sre"]}]
+    validated, preview = validate_request(
+        gate, RESTART, not_production=places, defaults={"medium": {"quorum": 2}}
+    )
+    assert validated.proposal.confined_to and not preflight.describe_outgrown_quorum(validated, preview)
+    assert preflight.describe_outgrown_quorum(
+        validated, SimpleNamespace(radius=SimpleNamespace(pod_count=55))
+    )
+
+
+@pytest.mark.parametrize(("minutes", "state"), [(0, "SUCCEEDED"), (20, "STALE")])
+def test_taking_back_growth_stays_routine_after_an_edit_only_within_its_day(gate, minutes, state):
+    activate_signed_bundle(gate, dict(STARTING_SWITCHES))
+    gate.run_change(gate.request_action(build_quota_edit(400)))
+    gate.clock.pass_by(hours=23, minutes=50)
+    change = gate.approve_change(gate.request_action(build_quota_edit(120)))
+    gate.board.edit("resourcequotas", "shop", "web", {})
+    gate.clock.pass_by(minutes=minutes)
+    assert gate.executor.execute_change(change.id) == state
+
+
+def test_a_small_change_since_the_approval_adds_up_with_a_change_but_not_with_a_return(gate):
+    activate_signed_bundle(gate, dict(STARTING_SWITCHES))
+    gate.set_replicas_by_hand("web", 7)
+    timed_change = gate.make_until(build_scale("web", 16))
+    change = gate.approve_change(gate.request_action(build_scale("web", 9)))
+    gate.set_replicas_by_hand("web", 24)
+    gate.clock.pass_by(seconds=1)
+    gate.run_change(gate.request_action(build_scale("web", 16)))
+    assert gate.executor.execute_change(change.id) == "STALE"
+    attempt = gate.request_other_end("end-change", timed_change)
+    assert gate.executor.execute_change(attempt.id) == "SUCCEEDED"
+
+
+def test_steps_that_were_disabled_after_the_approval_do_not_run(gate):
+    change = gate.approve_change(gate.request_steps(build_scale("ranker", 3), RESTART))
+    gate.settings = gate.settings.model_copy(update={"steps": False})
+    assert (gate.executor.execute_change(change.id), gate.board.written) == ("REVOKED", [])

@@ -639,3 +639,12 @@ def test_a_decision_ends_when_the_night_rule_is_removed(night):
     activate_signed_bundle(night, {})
     with pytest.raises(ProposalInvalid, match="no night rule"):
         require_valid_night_decision(night)
+
+
+def test_a_return_rests_on_the_night_rule_and_needs_no_firing_alert(night: NightWorld) -> None:
+    change = night.say("ana", night.request_action("scale", **WEB, replicas=4, until="1h"))
+    night.executor.execute_change(change.id)
+    resolve_alert(night)
+    attempt = night.request_action("end-change", change=change.id)
+    night.executor.execute_change(attempt.id)
+    assert night.board.get("deployments.apps", "web", "shop").get_int("spec", "replicas") == 3

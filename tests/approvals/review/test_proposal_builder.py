@@ -184,3 +184,7 @@ def test_a_proposal_signs_its_write_its_bounds_and_its_terms(world: World) -> No
     assert proposal.writes == (world.signer.compute_write_digest(proposal.nonce, write),)
     assert [bound.path for bound in proposal.bounds] == [("spec", "replicas")]
     assert proposal.terms == compute_proposal_terms(proposal, effective_policy())
+
+
+def test_a_card_names_ended_namespaces_only_for_silences(world: World) -> None:
+    assert drafted(world, request(), effective_policy()).card.ended_namespaces == ()

@@ -6,11 +6,12 @@ from types import SimpleNamespace
 
 import pytest
 
-from interlock.approvals.framework.model import Target
+from interlock.approvals.framework.model import Assessment, Target
 from interlock.approvals.policy.signed_return import load_signed_end
 from interlock.approvals.review import keeping, returns
 from interlock.approvals.state.changes import generate_change_id
 from interlock.approvals.state.proposal import ChangeRequest
+from interlock.core.assessment.model import ChangeFinding
 from interlock.core.errors import BadInput, PolicyDenied
 from interlock.core.policy.change_rules import ImpliedAction
 from tests.approvals.tasks.gate import build_edit_step
@@ -285,3 +286,18 @@ def test_a_return_has_the_floor_of_its_change(gate):
     signed_end, preview = replace(load_end(gate, change), proposal=original), gate.preview_request(SCALE_UP)
     builder = returns.ReturnBuilder(gate.change_store, gate, gate.signer, gate.redactor)
     assert builder._build_proposal(signed_end, preview, gate.rules(), gate.clock.now()).min_quorum == 2
+
+
+def test_a_prolonged_end_takes_back_only_the_steps_that_were_made(gate):
+    gate.board.slow = True
+    change = gate.make_until(build_steps(SCALE_UP, build_scale("web", 30)))
+    assert [reversal.number for reversal in plan_keeping(gate, change, "1h").end.reversals] == [1]
+
+
+@pytest.mark.parametrize("fields", [{"level": "review"}, {"is_final": True}])
+def test_a_return_names_the_finding_that_is_a_new_harm_or_final(fields):
+    note = ChangeFinding(rule="capacity", level="note", subject="web", text="It is mild.")
+    findings = (note, note.model_copy(update={"text": "It is bad.", **fields}))
+    preview = SimpleNamespace(assessment=Assessment(findings=findings))
+    with pytest.raises(BadInput, match="It is bad"):
+        returns._require_signed_harms(preview, SimpleNamespace(end=SimpleNamespace(harms=())))

@@ -19,6 +19,7 @@ from interlock.core.policy.changes import compute_terms_digest, need
 from interlock.core.policy.loosening import iter_change_rule_loosenings
 from tests.support.change_routes import open_store
 from tests.support.gate.night import activate_signed_bundle
+from tests.support.gate.policy_values import effective_policy, proposal
 from tests.support.gate.world import HEADER, World
 
 STAGING = {"cluster": "prod", "namespace": "staging", "groups": ["sre"]}
@@ -176,3 +177,17 @@ def test_the_older_requester_switches_are_named_with_the_step_that_removes_them(
     entries = "`bystanders_may_approve` and `requesters_per_change` and `request_by_press: false`"
     assert policy.describe_press_step().startswith(f"remove {entries} from `changes` in the settings")
     assert {*REQUESTER_SWITCHES} == {"request_by_press", "bystanders_may_approve", "requesters_per_change"}
+
+
+def test_a_requester_has_one_seat_of_a_larger_default_quorum():
+    changes = ChangePolicy.model_validate({"requester_may_sign": True, "defaults": {"high": {"quorum": 3}}})
+    attributes = effective_policy().build_attributes_from_proposal(proposal(risk="high"))
+    assert need(changes, attributes).requester_seats == 1
+
+
+def test_dropping_the_quorum_of_a_rule_loosens_it():
+    old, new = (
+        PolicyManifest.model_validate(HEADER | {"changes": build_rules(max_age="9m", **fields)})
+        for fields in ({"quorum": 2, "others": 1}, {})
+    )
+    assert list(iter_change_rule_loosenings(old, new))

@@ -5,13 +5,14 @@ from __future__ import annotations
 from contextlib import closing, suppress
 from copy import deepcopy
 
-from sqlalchemy import update
+from sqlalchemy import select, update
 
 from interlock.approvals.policy.checks import RetryLater
 from interlock.approvals.registry import find_action
 from interlock.approvals.state.states import TransitionNotAllowed
 from interlock.core.errors import InterlockError
 from interlock.core.store.tables import change as change_table
+from interlock.core.store.tables import outbox
 from tests.approvals.tasks.gate import build_step
 from tests.support.gate.machine_stores import on_sqlite
 from tests.support.gate.properties.shop import DEPLOYMENTS, Shop
@@ -103,6 +104,18 @@ class EndGate(Shop):
     def edit_row(self, change, **values):
         with self.store.write() as connection:
             connection.execute(update(change_table).where(change_table.c.id == change.id).values(**values))
+
+    def read_due_time(self, change):
+        """Return the time of day at which the schedule looks at the change again, or None."""
+        with self.store.read() as connection:
+            due_at = connection.scalar(
+                select(change_table.c.ending_due_at).where(change_table.c.id == change.id)
+            )
+        return due_at and due_at[11:19]
+
+    def list_outbox_events(self):
+        with self.store.read() as connection:
+            return connection.scalars(select(outbox.c.event).order_by(outbox.c.id)).all()
 
     def parse_request(self, request, **args):
         action = find_action(request["action"])

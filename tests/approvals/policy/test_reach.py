@@ -1,0 +1,140 @@
+"""What a change reaches beyond the objects that it writes."""
+
+from types import SimpleNamespace
+
+import pytest
+
+from interlock.approvals.framework.writes import Create, Evict
+from interlock.approvals.policy.reach import collect_addressed_namespaces, concerns_node_access
+from interlock.core.errors import NotServed
+from tests.support.gate.board import Board
+
+NODE_POD = {
+    "hostPID": True,
+    "volumes": [{"name": name, "configMap": {"name": name}} for name in ("settings", "rules")],
+}
+TEMPLATE = {"template": {"spec": NODE_POD}}
+
+
+def build_object(kind, name, namespace="shop", spec=None, **metadata):
+    return {"kind": kind, "metadata": {"name": name, "namespace": namespace, **metadata}, "spec": spec or {}}
+
+
+def reaches_node(board, *documents, writes=()):
+    preview = SimpleNamespace(versions=[(document, {}) for document in documents], writes=writes)
+    return concerns_node_access(preview, board)
+
+
+def test_a_written_or_created_workload_may_have_access_to_its_node():
+    board, job = Board(), build_object("Job", "agent", spec=TEMPLATE)
+    board.down = True
+    assert reaches_node(board, build_object("Service", "web"), job)
+    assert reaches_node(board, writes=[Create("jobs.batch", "shop", "agent", job)])
+    assert not reaches_node(board, build_object("Service", "web"), writes=[Evict("shop", "web", "uid")])
+
+
+@pytest.mark.parametrize(
+    ("resource", "kind", "spec"),
+    [
+        ("deployments.apps", "Deployment", TEMPLATE),
+        ("statefulsets.apps", "StatefulSet", TEMPLATE),
+        ("daemonsets.apps", "DaemonSet", TEMPLATE),
+        ("jobs.batch", "Job", TEMPLATE),
+        ("cronjobs.batch", "CronJob", {"jobTemplate": {"spec": TEMPLATE}}),
+        ("pods", "Pod", NODE_POD),
+    ],
+)
+def test_a_configmap_reaches_the_node_through_whatever_reads_it(resource, kind, spec):
+    board = Board()
+    board.workload()
+    board.put(resource, "shop", "agent", kind=kind, spec=spec)
+    assert reaches_node(board, build_object("ConfigMap", "settings"))
+    assert not reaches_node(
+        board, build_object("ConfigMap", "other"), build_object("ConfigMap", "settings", "office")
+    )
+
+
+@pytest.mark.parametrize(("kind", "name"), [("DaemonSet", "agent"), ("Deployment", "web"), ("Job", "agent")])
+def test_a_pod_and_an_autoscaler_reach_the_node_through_their_workload(kind, name):
+    board, owner = Board(), {"kind": kind, "name": name}
+    board.workload()
+    board.put("daemonsets.apps", "shop", "agent", kind="DaemonSet", spec=TEMPLATE)
+    pod = build_object("Pod", "a", ownerReferences=[owner | {"controller": True}])
+    autoscaler = build_object("HorizontalPodAutoscaler", "a", spec={"scaleTargetRef": owner})
+    assert reaches_node(board, pod) is reaches_node(board, autoscaler) is (kind == "DaemonSet")
+
+
+def test_every_list_is_read_whole_and_a_kind_that_is_not_served_has_no_workloads():
+    limits = []
+
+    def refuse_list(*_, limit):
+        limits.append(limit)
+        raise NotServed("no such kind")
+
+    assert not reaches_node(SimpleNamespace(list_objects=refuse_list), build_object("ConfigMap", "settings"))
+    assert limits == [None] * 6
+
+
+@pytest.fixture
+def board():
+    board = Board()
+    for name in ("shop", "office"):
+        board.put("namespaces", "", name)
+    board.put("services", "billing", "db", spec={"clusterIP": "10.0.0.1"})
+    board.put("pods", "mail", "smtp", status={"podIP": "10.0.0.2"})
+    aliases = {"alias": "db.billing.svc.", "short": "alias.", "shop": "alias", "loop": "loop"}
+    for name, target in aliases.items():
+        board.put("services", "shop", name, spec={"externalName": target})
+    return board
+
+
+def collect_namespaces(board, before, after):
+    versions = [
+        ({"data": {"a": "api.gone.svc"}}, {}),
+        (before and {"data": before}, build_object("ConfigMap", "settings") | {"data": after}),
+    ]
+    return collect_addressed_namespaces(SimpleNamespace(versions=versions), board)
+
+
+@pytest.mark.parametrize(
+    ("value", "namespaces"),
+    [
+        ("API.Office", {"office"}),
+        ("api.later.svc.cluster.local", {"later"}),
+        ("api.later.svc", {"later"}),
+        ("api.svc", set()),
+        ("example.com", set()),
+        ("api.shop", set()),
+        ("10.0.0.1", {"billing"}),
+        ("10.0.0.2", {"mail"}),
+        ("10.0.0.3", set()),
+        ("alias:80", {"billing"}),
+        ("short:80", {"billing"}),
+        ("loop:80", set()),
+        ("shop-0.shop", {"billing"}),
+        ("api..svc", set()),
+        (["api.office", 1, {"a": "api.later.svc"}], {"office", "later"}),
+        ({"name": "DB_HOST", "value": "alias"}, {"billing"}),
+        ({"name": "MODE", "value": "alias"}, set()),
+        ({"DB_HOST": "alias"}, {"billing"}),
+    ],
+)
+def test_a_new_value_addresses_the_namespace_of_its_service_or_pod(board, value, namespaces):
+    assert collect_namespaces(board, {}, {"key": value}) == namespaces
+
+
+def test_an_address_is_new_under_another_key_or_a_second_time(board):
+    before = {"a": "api.office"}
+    assert collect_namespaces(board, before, before | {"b": "1"}) == set()
+    for after in ({"b": "api.office"}, {"a": "api.office api.office"}):
+        assert collect_namespaces(board, before, after) == {"office"}
+
+
+def test_the_services_are_read_whole_for_an_ip_address():
+    def list_nothing(resource, limit=1, **_):
+        limits[resource] = limit
+        return SimpleNamespace(objects=())
+
+    limits = {}
+    collect_namespaces(SimpleNamespace(list_objects=list_nothing), {}, {"a": "10.0.0.1"})
+    assert limits["services"] is None
