@@ -183,3 +183,9 @@ def test_an_undo_of_a_template_is_bound_to_all_of_it_and_a_timed_fix_removes_no_
     assert ("spec.template", "") in preview.preconditions.parts
     action, args = find_action(request["action"]), {"cluster": "prod", "until": "1h", **request["args"]}
     assert add_pod_replacements(action, args, SimpleNamespace(allows_steps=True)) == (action, args)
+
+
+def test_a_signature_under_the_night_rule_is_no_full_quorum():
+    decisions = (SimpleNamespace(night_alert="alert-1"),)
+    entry = SimpleNamespace(decisions=decisions, proposal=proposal(), need=JsonView({"quorum": 2}))
+    assert not recent_bounds._had_full_quorum(entry, effective_policy())
