@@ -30,14 +30,10 @@ from interlock.approvals.clusters.access_review import (
 from interlock.approvals.framework.action import VersionFinder
 from interlock.approvals.framework.context import ActionContext
 from interlock.approvals.framework.model import (
-    BINDING_ARG,
     ActionArgs,
     Target,
-    UndoRequest,
-    WriteIntent,
 )
 from interlock.approvals.framework.pull_requests import PullRequestAction
-from interlock.approvals.framework.undo_binding import bind_undo_request
 from interlock.approvals.policy.cap_delay import predict_cap_warning
 from interlock.approvals.policy.change_readers import (
     can_read_namespaces,
@@ -66,6 +62,7 @@ from interlock.approvals.policy.source_readers import (
     TargetReader,
 )
 from interlock.approvals.registry import find_action
+from interlock.approvals.review.leaving import can_only_leave
 from interlock.approvals.state.changes import (
     HIDDEN_REASON_NOTICE,
     REPLACEMENT_NOTE_PREFIX,
@@ -78,14 +75,15 @@ from interlock.approvals.state.prediction import Prediction
 from interlock.approvals.state.proposal import (
     ChangeRequest,
     Proposal,
-    parse_and_verify_proposal,
     parse_stored_request,
 )
 from interlock.approvals.state.states import OPEN_STATES, TransitionNotAllowed
-from interlock.approvals.state.store import WITHDRAW_EVENT, ChangeRow, ChangeStore, parse_write_intent
+from interlock.approvals.state.store import WITHDRAW_EVENT, ChangeStore, parse_write_intent
 from interlock.approvals.state.targets import list_requested_operations, read_recent_record
+from interlock.approvals.state.undo_links import find_undone_change, load_bound_undo_request, omit_copied_args
 from interlock.approvals.state.withdrawals import (
     record_hold_event,
+    record_leaving,
     record_withdrawal,
     revoke_withdrawn_changes,
     settle_holds,
@@ -93,17 +91,18 @@ from interlock.approvals.state.withdrawals import (
 from interlock.approvals.viewer import ChangeViewer, is_private_view
 from interlock.core.authorization import POLICY_ERROR_RULE
 from interlock.core.errors import BadInput, InterlockError, PolicyDenied
-from interlock.core.formats.json_view import JsonView
 from interlock.core.identity import Principal
 from interlock.core.policy.changes import over_cap, owned_allowed
 from interlock.core.policy.restricted_text import ReaderCheck, RestrictedText
 from interlock.core.policy.source_access import SourcesByRepository
 from interlock.core.redaction import Redactor
 from interlock.core.store.erasure import find_linked_principal_ids
+from interlock.core.text.wording import shorten_with_ellipsis
 
 PREVIEW_TIMEOUT = timedelta(minutes=15)
 """How long a request waits for its preview before it expires."""
 MAX_REASON_LENGTH = 1_000
+MAX_DECISION_REASON_LENGTH = 2_000
 MAX_OPEN_CHANGES = 20
 """The maximum number of open changes per requester. The limit exists because approvers must read each one."""
 
@@ -241,7 +240,9 @@ class ChangeClient(ChangeViewer):
         change_id = change_id or generate_change_id()
         self._change_store.add_request(
             change_id,
-            change_request,
+            replace(
+                change_request, undoes=find_undone_change(self._change_store, change_request, target.cluster)
+            ),
             cluster=target.cluster,
             namespace=target.namespace,
             conversation=conversation,
@@ -285,7 +286,9 @@ class ChangeClient(ChangeViewer):
         return select_change_view(self._get_policy().policy, principal, change)
 
     def _redact_reason(self, reason: str) -> str:
-        redacted_reason = self._redactor.clean_text(reason.strip()[:MAX_REASON_LENGTH]).strip()
+        redacted_reason = self._redactor.clean_text(
+            shorten_with_ellipsis(reason.strip(), MAX_REASON_LENGTH)
+        ).strip()
         if not redacted_reason:
             raise BadInput("a change needs a reason", hint="say why: --reason '...'")
         return redacted_reason
@@ -432,7 +435,7 @@ class ChangeClient(ChangeViewer):
         row, _ = self._change_store.get(change.id)
         if not change.outcome or not change.outcome.changed or row.intent is None:
             raise BadInput(f"{change_id} changed nothing that is known: there is nothing to undo")
-        undo_request = _load_bound_undo_request(row, parse_write_intent(row.intent))
+        undo_request = load_bound_undo_request(row, parse_write_intent(row.intent))
         if undo_request.action is None:
             raise BadInput(f"nothing undoes {change_id}: {undo_request.reason}")
         return self.request_change(
@@ -467,7 +470,7 @@ class ChangeClient(ChangeViewer):
         return self.request_change(
             principal,
             request.action,
-            _omit_copied_args(request.action, request.args),
+            omit_copied_args(request.action, request.args),
             reason=restricted_reason.transform(quote_reason)
             if restricted_reason
             else quote_reason(request.reason),
@@ -478,7 +481,14 @@ class ChangeClient(ChangeViewer):
         )
 
     def is_change_author(self, principal: Principal, change: Change) -> bool:
-        """Return whether the principal typed, pressed or joined the request."""
+        """Return whether the principal typed, pressed or joined the request, and has not left it."""
+        return self._has_asked_for(principal, change) and not self.has_left_change(principal, change)
+
+    def has_left_change(self, principal: Principal, change: Change) -> bool:
+        resolve_id = self._get_policy().resolve_canonical_id
+        return resolve_id(principal.id) in map(resolve_id, change.left_by)
+
+    def _has_asked_for(self, principal: Principal, change: Change) -> bool:
         row, _ = self._change_store.get(change.id)
         author_ids = list(parse_stored_request(row.request).authors)
         history = self._change_store.read_history(
@@ -501,6 +511,28 @@ class ChangeClient(ChangeViewer):
         """Keep the holds of an unread message, or end earlier ones. Return the ids of the changes that it holds."""
         return settle_holds(self._change_store, delivery_id, actor=slack_id, is_read=is_read)
 
+    def cancel_change(
+        self, principal: Principal, change_id: str, *, note: str, stops_run: bool = False
+    ) -> Change:
+        """Leave an open change that the principal joined, or else withdraw it for all as `withdraw_change` does."""
+        if self.can_only_leave(principal, self.get(principal, change_id)):
+            return self.leave_change(principal, change_id, note=note)
+        return self.withdraw_change(principal, change_id, note=note, stops_run=stops_run)
+
+    def can_only_leave(self, principal: Principal, change: Change) -> bool:
+        """Return whether the principal's Cancel leaves the change open for the others."""
+        row, _ = self._change_store.get(change.id)
+        return can_only_leave(self._change_store, row, principal.id, self._get_policy())
+
+    def leave_change(self, principal: Principal, change_id: str, *, note: str) -> Change:
+        """Leave an open change. Raises PolicyDenied if it has started or ended, or the principal did not join it."""
+        change = self.get(principal, change_id)
+        if not self.can_only_leave(principal, change):
+            raise PolicyDenied("you can leave only an open request that you joined", rule="not-requester")
+        person_id = self._get_policy().resolve_canonical_id(principal.id)
+        record_leaving(self._change_store, change.id, actor=person_id, note=self._redactor.clean_text(note))
+        return self.get_redacted_change(change.id)
+
     def withdraw_change(
         self, principal: Principal, change_id: str, *, note: str, stops_run: bool = False
     ) -> Change:
@@ -511,14 +543,20 @@ class ChangeClient(ChangeViewer):
         """
         change = self.get(principal, change_id)
         reject_cancelled_return(change.action)
-        if not self.is_change_author(principal, change):
+        if not self._has_asked_for(principal, change):
             raise PolicyDenied(
                 "only a requester who typed, pressed or joined a change withdraws it",
                 rule="not-requester",
                 hint="an approver can deny it",
             )
         author_id = self._get_policy().resolve_canonical_id(principal.id)
-        record_withdrawal(self._change_store, change.id, actor=author_id, note=note, stops_run=stops_run)
+        record_withdrawal(
+            self._change_store,
+            change.id,
+            actor=author_id,
+            note=self._redactor.clean_text(note),
+            stops_run=stops_run,
+        )
         if self._can_close_changes:
             revoke_withdrawn_changes(self._change_store)
         return self.get_redacted_change(change.id)
@@ -625,30 +663,6 @@ class ChangeClient(ChangeViewer):
             )
 
 
-def _omit_copied_args(action: str, args: Mapping[str, JsonValue]) -> dict[str, JsonValue]:
-    """Return the arguments without those that `request_change` reads itself."""
-    copied_name = {"restore-version": "content", "run-task": "seen_target"}.get(action)
-    given_args = {name: value for name, value in args.items() if name != copied_name}
-    if action == "steps":
-        given_args["steps"] = [
-            {**step.raw, "args": _omit_copied_args(step.get_text("action"), step.get_child("args").raw)}
-            for step in JsonView(args).get_children("steps")
-        ]
-    return given_args
-
-
-def _load_bound_undo_request(row: ChangeRow, intent: WriteIntent) -> UndoRequest:
-    """Return the stored undo. Earlier releases stored it without its object, which the proposal names."""
-    if BINDING_ARG in intent.inverse.args:
-        return intent.inverse
-    proposal = parse_and_verify_proposal(row.proposal, row.digest)
-    if intent.verb == "create" and proposal.action != "create-object":
-        return intent.inverse
-    return bind_undo_request(
-        intent.inverse, intent.verb, uid=proposal.preconditions.uid, digest=intent.digest
-    )
-
-
 def halt_changes_with_reason(
     change_store: ChangeStore, redactor: Redactor, principal: Principal, reason: str
 ) -> str:
@@ -656,11 +670,24 @@ def halt_changes_with_reason(
 
     Raises BadInput if the reason is empty.
     """
-    redacted_reason = redactor.clean_text(reason.strip()[:500]).strip()
+    # A long reason must not keep anybody from halting.
+    shortened_reason = shorten_with_ellipsis(reason.strip(), MAX_DECISION_REASON_LENGTH)
+    redacted_reason = redactor.clean_text(shortened_reason).strip()
     if not redacted_reason:
         raise BadInput("say why: it is shown to everybody", hint="interlock halt --reason '...'")
     change_store.halt_all_changes(redacted_reason, actor=principal.id)
     return redacted_reason
+
+
+def check_reason_length(reason: str) -> str:
+    """Return a person's reason whole. Raises BadInput if it is too long to store."""
+    reason = reason.strip().replace("\r\n", "\n")
+    if len(reason) > MAX_DECISION_REASON_LENGTH:
+        raise BadInput(
+            f"the reason has {len(reason):,} characters, so nothing was saved",
+            hint=f"shorten it to {MAX_DECISION_REASON_LENGTH:,}, and send it again",
+        )
+    return reason
 
 
 def _refuse_version_lookup(target: Target, version_id: str) -> NoReturn:

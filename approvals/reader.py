@@ -20,6 +20,8 @@ from interlock.approvals.state.follow_ups import FollowUp, FollowUpStore
 from interlock.approvals.state.night_approvals import NightApproval, find_night_approval
 from interlock.approvals.state.proposal import ChangeRequest, parse_stored_request
 from interlock.approvals.state.store import WITHDRAW_EVENT, ChangeRow, ChangeStore
+from interlock.approvals.state.undo_links import find_finished_undo, is_undo_of
+from interlock.approvals.state.withdrawals import list_leavers
 from interlock.core.errors import BadInput
 from interlock.core.identity import Principal
 from interlock.core.policy.restricted_text import ReaderCheck
@@ -63,6 +65,9 @@ class ChangeReader:
             card = restriction.select_view(change.card, is_reader=is_reader, shows_addresses=shows_addresses)
             change = replace(change, card=card)
         args, _ = self._redactor.clean_value(dict(change.args))
+        request = parse_stored_request(row.request)
+        is_undo = bool(request.undoes) and is_undo_of(self._change_store, request, request.undoes)
+        can_be_undone = change.outcome is not None and change.outcome.can_be_undone
         return replace(
             change,
             args=args if isinstance(args, dict) else {},
@@ -70,6 +75,9 @@ class ChangeReader:
             follow_up=self._load_change_follow_up(change),
             night_approval=self._load_night_approval(change),
             stopped_by=self._find_stopper(row),
+            left_by=list_leavers(self._change_store, row.id) if request.requesters[1:] else (),
+            undoes=request.undoes if is_undo else "",
+            undone_by=find_finished_undo(self._change_store, row) if can_be_undone else "",
         )
 
     def _find_stopper(self, row: ChangeRow) -> str:

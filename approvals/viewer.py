@@ -164,7 +164,14 @@ class ChangeViewer(ChangeReader):
                 "together_with": tuple(id for id in follow_up.together_with if mask(id) == id),
             }
             follow_up = follow_up.model_copy(update=masked_fields)
-        return replace(change, card=card, note=mask(change.note), follow_up=follow_up)
+        return replace(
+            change,
+            card=card,
+            note=mask(change.note),
+            follow_up=follow_up,
+            undoes=mask(change.undoes),
+            undone_by=mask(change.undone_by),
+        )
 
     def _mask_foreign_ids(self, readers: Sequence[Principal], text: str) -> str:
         def mask_id(match: re.Match[str]) -> str:

@@ -102,10 +102,12 @@ class RequestSummary:
     detail: str = ""
     """The values that complete the action, such as `replicas 3 → 1`."""
     findings: tuple[ChangeFinding, ...] = ()
+    prefix: str = ""
+    """What comes before the sentence of an undo."""
 
     @property
     def sentence(self) -> str:
-        return f"{self.requester} asks to {self.action}"
+        return f"{self.prefix}{self.requester} asks to {self.action}"
 
     @property
     def request_line(self) -> str:
@@ -141,6 +143,7 @@ def summarize_request(change: Change, names: DisplayNames) -> RequestSummary:
         differences=differences,
         detail=_describe_details(change),
         findings=merge_equal_findings(change.card.findings) if change.card else (),
+        prefix=f"Undo of {change.undoes}: " if change.undoes else "",
     )
 
 
@@ -265,7 +268,7 @@ def format_request_lines(change: Change, names: DisplayNames, notes: Sequence[No
     opening_lines = [_fit_line(harm, _MAX_LEAD_LENGTH) for harm in harms[:1]]
     other_harms = [f"Warning: {harm}" for harm in harms[1:]]
     opening_lines += _list_first_lines(other_harms, limit=_MAX_FINDINGS, noun="finding")
-    opening_lines.append(f"{summary.requester} asks to {describe_change(change)}")
+    opening_lines.append(f"{summary.prefix}{summary.requester} asks to {describe_change(change)}")
     closing_lines = _list_first_lines(
         [format_team_note(note, names) for note in notes], limit=_MAX_NOTES, noun="team note"
     )

@@ -85,7 +85,7 @@ class ChangeRequester:
             raise NotFound(
                 "this change was not requested in this conversation", hint="its page can cancel it"
             )
-        return self.change_client.withdraw_change(
+        return self.change_client.cancel_change(
             self.principal, change_id, note="withdrawn by a requester", stops_run=True
         )
 
@@ -162,12 +162,14 @@ class WithdrawChange(Tool[WithdrawArgs]):
         change = self._requester.withdraw_request(args.change)
         locator = QueryLocator(system="changes", query=change.id)
         has_started = not change.is_open and change.state != "REVOKED"
-        return Result(
-            "report", f"change {change.id}", {"id": change.id, "has_started": has_started}, (locator,)
-        )
+        has_left = self._requester.change_client.can_only_leave(self._requester.principal, change)
+        report: JsonValue = {"id": change.id, "has_started": has_started, "has_left": has_left}
+        return Result("report", f"change {change.id}", report, (locator,))
 
     def render_text(self, data: JsonValue) -> str:
         change = view_json(data)
+        if change.get_bool("has_left"):
+            return f"The asker left {change.get_text('id')}. It stays open for its first requester, and runs once approved."
         if change.get_bool("has_started"):
             return f"{change.get_text('id')} has started. No further step starts, and nothing is undone."
         return f"{change.get_text('id')} is withdrawn, and will not run."

@@ -82,4 +82,6 @@ def select_change_view(policy: Policy, principal: Principal, change: Change) -> 
         approvers=None,
         cap_delay=None,
         owner_notice="",
+        undoes="",
+        undone_by="",
     )

@@ -15,12 +15,12 @@ from __future__ import annotations
 
 from collections.abc import Callable, Mapping, Sequence
 from datetime import timedelta
-from typing import Any
+from typing import Any, Literal
 
 from pydantic import JsonValue
 
 from interlock.approvals.actions.end_change import END_ACTION, reject_cancelled_return
-from interlock.approvals.client import halt_changes_with_reason
+from interlock.approvals.client import check_reason_length, halt_changes_with_reason
 from interlock.approvals.clusters.connector import ClusterConnector
 from interlock.approvals.framework.action import Action
 from interlock.approvals.framework.errors import ApiStatusError, NotSent, Stale
@@ -53,6 +53,7 @@ from interlock.approvals.review.closing import (
 )
 from interlock.approvals.review.end_schedule import EndSchedule
 from interlock.approvals.review.joining import JoiningRequest
+from interlock.approvals.review.leaving import can_only_leave
 from interlock.approvals.review.night_approval import (
     add_night_offer,
     record_night_approval,
@@ -73,6 +74,7 @@ from interlock.approvals.state.proposal import (
 )
 from interlock.approvals.state.states import Event, TransitionNotAllowed
 from interlock.approvals.state.store import ChangeRow, ChangeStore, ChangeTransaction
+from interlock.approvals.state.withdrawals import record_leaving
 from interlock.core.clock import format_stored_time
 from interlock.core.errors import (
     BadInput,
@@ -201,7 +203,7 @@ class ApprovalWorkflow:
         proposal is no longer valid. Raises TransitionNotAllowed if the change is not waiting for a decision;
         an approved change can still be denied.
         """
-        redacted_reason = self._redactor.clean_text(reason.strip()[:1_000])
+        redacted_reason = self._redactor.clean_text(check_reason_length(reason))
         effective_policy, now, invalid_reason = self._load_policy(), self._change_store.clock.now(), ""
         id = self._follow_join(id)
         # Check before locking the row. The check may query a directory, and other people should not wait for
@@ -251,20 +253,33 @@ class ApprovalWorkflow:
             return error
         return None
 
+    def require_permission_to_answer(
+        self, approver: Approver, id: str, verdict: Literal["deny", "settle", "review"]
+    ) -> None:
+        """Raise the error that this person would get for who they are. Nothing is stored."""
+        row, _ = self._change_store.get(id)
+        now = self._change_store.clock.now()
+        require_authorized_approver(approver, row.load_proposal(), self._load_policy(), verdict, now)
+
     def revoke_change(self, revoker: ResolvedPrincipal, id: str, reason: str) -> Change:
         """Cancel a change on behalf of one of its requesters or of someone who may decide on it.
 
-        A running multi-step change, such as a drain, stops between two steps.
+        A person who joined an open change only leaves it. A running multi-step change, such as a drain, stops
+        between two steps.
 
         Raises PolicyDenied if the person may not cancel the change. Raises TransitionNotAllowed if the change
         has already ended.
         """
         effective_policy = self._load_policy()
-        redacted_reason = self._redactor.clean_text(reason.strip()[:1_000])
-        with self._change_store.open_transaction(self._follow_join(id)) as transaction:
-            self._require_permission_to_revoke(transaction.row, revoker, effective_policy)
-            sources = parse_stored_request(transaction.row.request).sources
-            effective_policy.require_readable_sources(revoker.principal, sources)
+        redacted_reason = self._redactor.clean_text(check_reason_length(reason))
+        row, _ = self._change_store.follow_join(id)
+        self.require_permission_to_revoke(revoker, row.id)
+        if can_only_leave(self._change_store, row, revoker.principal.id, effective_policy):
+            record_leaving(self._change_store, row.id, actor=revoker.principal.id, note=redacted_reason)
+            return self._select_view(
+                effective_policy, revoker.principal, self._reader.get_redacted_change(id)
+            )
+        with self._change_store.open_transaction(row.id) as transaction:
             if transaction.row.state == "CLAIMED" and transaction.row.plan is not None:
                 transaction.update_columns(cancelled_by=revoker.principal.id)
                 transaction.append_audit_record(
@@ -288,7 +303,7 @@ class ApprovalWorkflow:
         outcome is not unknown.
         """
         effective_policy = self._load_policy()
-        redacted_reason = self._redactor.clean_text(reason.strip()[:1_000])
+        redacted_reason = self._redactor.clean_text(check_reason_length(reason))
         with self._change_store.open_transaction(self._follow_join(id)) as transaction:
             event: Event = "succeed" if applied else "fail"
             if transaction.row.state != "OUTCOME_UNKNOWN":
@@ -323,7 +338,7 @@ class ApprovalWorkflow:
         review it, and Unauthenticated if the login is too old.
         """
         effective_policy = self._load_policy()
-        redacted_reason = self._redactor.clean_text(reason.strip()[:1_000])
+        redacted_reason = self._redactor.clean_text(check_reason_length(reason))
         if not redacted_reason:
             raise BadInput("say why: the reason is written to the audit log with your review")
         principal = reviewer.principal.principal
@@ -352,18 +367,23 @@ class ApprovalWorkflow:
         Raises PolicyDenied if this person may not decide on high-risk changes, or if changes were halted
         again meanwhile. Raises Unauthenticated if the login is older than `MAX_RESUME_LOGIN_AGE`.
         """
-        latest_halt, effective_policy = self._change_store.read_latest_halt_id(), self._load_policy()
-        scope = ActionScope("resume", "high", "*", "")
-        require_known_person(approver, effective_policy)
-        require_recent_login(approver, MAX_RESUME_LOGIN_AGE, effective_policy, self._change_store.clock.now())
-        effective_policy.require_allowed(approver.principal.principal, "decide", scope)
+        latest_halt = self._change_store.read_latest_halt_id()
+        self.require_permission_to_resume(approver)
         revoke_open_changes_if_halted(self._change_store)
-        redacted_reason = self._redactor.clean_text(reason.strip()[:500])
+        redacted_reason = self._redactor.clean_text(check_reason_length(reason))
         self._change_store.lift_halts(
             redacted_reason, actor=approver.principal.principal.id, last_halt_id=latest_halt
         )
         if new_halt_reason := self._change_store.read_halt_reason():
             raise PolicyDenied(f"changes were halted again meanwhile: {new_halt_reason}", rule=HALT_RULE)
+
+    def require_permission_to_resume(self, approver: Approver) -> None:
+        """Raise as `lift_halt` does. The age of the login is checked last."""
+        effective_policy = self._load_policy()
+        require_known_person(approver, effective_policy)
+        scope = ActionScope("resume", "high", "*", "")
+        effective_policy.require_allowed(approver.principal.principal, "decide", scope)
+        require_recent_login(approver, MAX_RESUME_LOGIN_AGE, effective_policy, self._change_store.clock.now())
 
     def close_invalid_changes(self) -> int:
         """Close the changes that have expired, fall under other rules now, or are revoked by a halt.
@@ -526,9 +546,10 @@ class ApprovalWorkflow:
                 "approve", actor=approver_id, audit_fields=audit_details, message="approved"
             )
 
-    def _require_permission_to_revoke(
-        self, row: ChangeRow, revoker: ResolvedPrincipal, effective_policy: EffectivePolicy
-    ) -> None:
+    def require_permission_to_revoke(self, revoker: ResolvedPrincipal, id: str) -> None:
+        """Raise PolicyDenied unless this person is a requester of the change, or may decide on it."""
+        row, _ = self._change_store.get(id)
+        effective_policy = self._load_policy()
         request = parse_stored_request(row.request)
         reject_cancelled_return(request.action)
         is_requester = revoker.principal.id in {
@@ -543,6 +564,7 @@ class ApprovalWorkflow:
                     hint="add the person to identity.people",
                 )
             effective_policy.require_allowed(revoker.principal, "decide", scope)
+        effective_policy.require_readable_sources(revoker.principal, request.sources)
 
 
 def _require_proposal_open_for_voting(row: ChangeRow, digest: str, halt_reason: str) -> Proposal:

@@ -119,6 +119,11 @@ class Change:
     """True if it waits until an author's message is read, and somebody looked."""
     ending: Ending | None = None
     """Set once a change with an end has started."""
+    left_by: tuple[str, ...] = ()
+    """Those who joined it and then left. They stay among the requesters."""
+    undoes: str = ""
+    undone_by: str = ""
+    """The ids of the change that this one takes back, and of the one that took this one back."""
 
     @property
     def awaits_end(self) -> bool:
@@ -132,8 +137,9 @@ class Change:
         return self.awaits_end and PAUSE_ACTION not in actions
 
     @property
-    def _is_undone_by_end(self) -> bool:
-        return self.ending is not None and self.ending.state not in ("skipped", "kept")
+    def _is_undone(self) -> bool:
+        is_undone_by_end = self.ending is not None and self.ending.state not in ("skipped", "kept")
+        return is_undone_by_end or bool(self.undone_by)
 
     @property
     def can_be_requested_again(self) -> bool:
@@ -151,7 +157,7 @@ class Change:
         """Whether it has an undo, and no later fix has overwritten it."""
         is_replaced = self.follow_up is not None and bool(self.follow_up.replaced_by)
         can_undo = self.outcome is not None and self.outcome.can_be_undone
-        return can_undo and not is_replaced and not self._is_undone_by_end
+        return can_undo and not is_replaced and not self._is_undone
 
     @property
     def should_offer_undo(self) -> bool:
@@ -169,8 +175,8 @@ class Change:
     @property
     def _is_undo_outdated(self) -> bool:
         follow_up = self.follow_up
-        if follow_up is None or self._is_undone_by_end:
-            return self._is_undone_by_end
+        if follow_up is None or self._is_undone:
+            return self._is_undone
         return follow_up.is_symptom_gone or follow_up.is_last_check_clean or bool(follow_up.replaced_by)
 
     @property
@@ -251,7 +257,10 @@ class Change:
         )
         lines = [
             f"{self.id} is {self.state}: {self.action} {self.target}",
+            f"undo of {self.undoes}" if self.undoes else "",
+            f"undone by {self.undone_by}" if self.undone_by else "",
             f"stopped by {self.stopped_by}" if self.stopped_by else "",
+            *(f"{person_id} left the request, and still counts as a requester" for person_id in self.left_by),
             self.note,
             self.night_approval.format_status() if self.night_approval else "",
             card_text,
@@ -298,6 +307,9 @@ class Change:
             ],
             "note": self.note,
             "outcome": self.outcome.to_json() if self.outcome else None,
+            **({"left_by": [*self.left_by]} if self.left_by else {}),
+            **({"undoes": self.undoes} if self.undoes else {}),
+            **({"undone_by": self.undone_by} if self.undone_by else {}),
             **({"ending": self.ending.model_dump(mode="json")} if self.ending else {}),
             **({"follow_up": self.follow_up.to_json()} if self.follow_up else {}),
             **({"night_approval": self.night_approval.to_json()} if self.night_approval else {}),

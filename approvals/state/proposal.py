@@ -75,6 +75,8 @@ class ChangeRequest:
     """The other conversations from which a request joined this one, each with the id of that request."""
     restricted_reason: RestrictedText | None = None
     """The reason, if it comes from a turn. `reason` then only says that it is hidden."""
+    undoes: str = ""
+    """The change that it claims to take back. `undo_links` checks that."""
 
     @property
     def requester(self) -> str:
@@ -214,6 +216,7 @@ _OMITTED_DEFAULTS: dict[str, JsonValue] = {
     "returns": "",
     "keeps": "",
     "joined_change": "",
+    "undoes": "",
     "restricted_reason": None,
     "joined_conversations": {},
 }

@@ -53,6 +53,7 @@ from interlock.core.store.tables import change, change_event, decision, executio
 from interlock.core.strict_model import defer_type_adapter
 
 WITHDRAW_EVENT = "withdraw"
+LEAVE_EVENT = "leave"
 _PAGE_SIZE = 1_000
 _MAX_CONVERSATION_ID_LENGTH = 64
 

@@ -23,7 +23,7 @@ from interlock.approvals.state.holds import (
     read_holding_messages,
 )
 from interlock.approvals.state.states import OPEN_STATES, TransitionNotAllowed
-from interlock.approvals.state.store import WITHDRAW_EVENT, ChangeRow, ChangeStore
+from interlock.approvals.state.store import LEAVE_EVENT, WITHDRAW_EVENT, ChangeRow, ChangeStore
 from interlock.core.clock import format_stored_time
 from interlock.core.store.tables import change, change_event
 
@@ -46,6 +46,26 @@ def record_withdrawal(
         can_stop_run = stops_run and may_write_more and row.state in ("CLAIMED", "OUTCOME_UNKNOWN")
         if row.state not in OPEN_STATES and not can_stop_run:
             raise TransitionNotAllowed(row.state, "revoke")
+
+
+def record_leaving(change_store: ChangeStore, change_id: str, *, actor: str, note: str) -> None:
+    """Record once that a joiner no longer asks for a change. Raises TransitionNotAllowed if it is not open."""
+    if actor in list_leavers(change_store, change_id):
+        return
+    with _record_event(change_store, change_id, LEAVE_EVENT, actor=actor, note=note) as row:
+        if row.state not in OPEN_STATES:
+            raise TransitionNotAllowed(row.state, "revoke")
+
+
+def list_leavers(change_store: ChangeStore, change_id: str) -> tuple[str, ...]:
+    """Return the ids of those who left the change, and have not joined it again."""
+    history = change_store.read_history(change_id)
+    last_events = {entry.principal: entry.event for entry in history if entry.event in ("join", LEAVE_EVENT)}
+    return tuple(
+        person_id
+        for person_id, event in last_events.items()
+        if event == LEAVE_EVENT and person_id.isprintable()
+    )
 
 
 def record_hold_event(change_store: ChangeStore, row: ChangeRow, event: str, *, actor: str) -> None:

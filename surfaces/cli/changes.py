@@ -152,6 +152,7 @@ def format_change_details(change: ChangeDocument, *, is_demo: bool = False) -> I
         person = _format_person(change, decision["principal"])
         decision_line = f"{decision['verdict']} by {person} over {decision['channel']}: {decision['reason']}"
         yield escape_invisible_chars(decision_line, multiline=False)
+    yield from _iter_later_events(change)
     yield from _format_remaining_approvers(change)
     if owner_notice := change.get("owner_notice"):
         yield escape_invisible_chars(owner_notice, multiline=False)
@@ -306,6 +307,14 @@ def _format_change_outcome(outcome: Mapping[str, Any] | None, *, is_demo: bool) 
     )
     if outcome.get("inverse") and (command := format_request_command(outcome["inverse"], is_demo=is_demo)):
         yield escape_invisible_chars(f"to undo: {command}", multiline=False)
+
+
+def _iter_later_events(change: Document) -> Iterator[str]:
+    lines = [
+        f"{_format_person(change, person_id)} left the request" for person_id in change.get("left_by", ())
+    ]
+    lines += [f"{key.replace('_', ' ')} {change[key]}" for key in ("undoes", "undone_by") if key in change]
+    return (escape_invisible_chars(line, multiline=False) for line in lines)
 
 
 def _iter_reason_lines(change: ChangeDocument) -> Iterable[str]:

@@ -19,7 +19,11 @@ from interlock.agent.access.visibility.thread_answers import load_thread_answers
 from interlock.agent.answers.answer import build_plain_answer
 from interlock.agent.changes.offers.endings import request_other_end
 from interlock.agent.changes.offers.open_requests import withdraw_request
-from interlock.agent.changes.offers.requests import request_stale_change_again, request_undo
+from interlock.agent.changes.offers.requests import (
+    request_stale_change_again,
+    request_undo,
+    require_change_client,
+)
 from interlock.agent.incidents.client import IncidentClient
 from interlock.agent.incidents.settings import AlertsSettings
 from interlock.agent.runtime import Runtime
@@ -171,11 +175,15 @@ class ButtonPressHandler:
 
     def _withdraw_request(self, person: SlackPerson, change_id: str) -> str:
         try:
-            withdraw_request(self._runtime, person.principal, change_id)
+            change = withdraw_request(self._runtime, person.principal, change_id)
         except StoreFailed:
             raise
         except InterlockError as error:
             return f"Not withdrawn: {error.format_with_hint()}"
+        if require_change_client(self._runtime).can_only_leave(person.principal, change):
+            return (
+                f"You left {change_id}. It stays open for its first requester. Say `stop` to end it for all."
+            )
         return f"{change_id} is withdrawn, and will not run."
 
     def _request_change(

@@ -1,6 +1,6 @@
 """Withdraws the open and running requests of a person who says stop, and reports what remains. No model takes part.
 
-A change remains if its only write has started, or if a colleague first requested it elsewhere. A stopped run
+A change remains if its only write has started, or if the person neither requested nor joined it. A stopped run
 ends as `FAILED`, and its card says who stopped it. A stop covers the presses that arrived before it, and no later
 one, in whatever order they are processed.
 """
@@ -13,12 +13,14 @@ from dataclasses import replace
 from datetime import timedelta
 
 from interlock.agent.access.visibility.changes import can_all_see_change
-from interlock.agent.changes.offers.requests import withdraw_own_request
+from interlock.agent.changes.offers.requests import require_change_client
 from interlock.agent.incidents.record import list_conversation_changes
 from interlock.agent.runtime import Runtime
 from interlock.approvals.state.changes import Change, generate_change_id
+from interlock.approvals.state.states import TransitionNotAllowed
 from interlock.core.cancellation import Stopped
 from interlock.core.clock import SystemClock
+from interlock.core.errors import PolicyDenied
 from interlock.core.identity import Principal
 from interlock.core.messaging.chat_threads import Thread
 from interlock.core.messaging.inbox import Delivery, Inbox
@@ -65,17 +67,12 @@ class RequestStopper:
             raise Stopped
 
     def withdraw_requests(self, delivery: Delivery, thread: Thread, principal: Principal) -> None:
-        conversation = self._threads.find_conversation_id(thread)
         for change in self._list_covered_changes(delivery, thread, principal):
             if change.is_open or (change.state in _STARTED_STATES and not self._is_stopped_run(change)):
-                withdraw_own_request(
-                    self._runtime,
-                    principal,
-                    change,
-                    conversation,
-                    note="a requester said stop",
-                    stops_run=True,
-                )
+                with suppress(PolicyDenied, TransitionNotAllowed):
+                    require_change_client(self._runtime).withdraw_change(
+                        principal, change.id, note="a requester said stop", stops_run=True
+                    )
 
     def report_requests(self, stop: Delivery, thread: Thread, principal: Principal) -> bool:
         """Name each request as withdrawn or as remaining. Return whether there was one."""

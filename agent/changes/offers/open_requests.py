@@ -92,12 +92,10 @@ def needs_approval_of(client: ChangeClient, principal: Principal, change: Change
 
 
 def withdraw_request(runtime: HasApprovals, principal: Principal, change_id: str) -> Change:
-    """Withdraw a request at the press of a button. Raises the errors of `ChangeClient.withdraw_change`."""
+    """Withdraw or leave a request at the press of a button. Raises the errors of `ChangeClient.cancel_change`."""
     if runtime.approvals is None:
         raise NotServed("changes are off", hint="set approvals.enabled")
-    return runtime.approvals.change_client.withdraw_change(
-        principal, change_id, note="a requester withdrew it"
-    )
+    return runtime.approvals.change_client.cancel_change(principal, change_id, note="a requester withdrew it")
 
 
 def _shares_target(change: Change, offers: Sequence[Offer]) -> bool:

@@ -27,8 +27,8 @@ def revoke(
 ) -> None:
     """Cancel a change.
 
-    The requester and anyone who may decide on the change can cancel it. A running drain stops between two
-    steps.
+    The requester and anyone who may decide on the change can cancel it. Whoever joined it only leaves it.
+    A running drain stops between two steps.
     """
     from interlock.surfaces.cli.approval_backends import select_approval_backend
     from interlock.surfaces.cli.changes import print_change

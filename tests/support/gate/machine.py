@@ -270,6 +270,14 @@ class Machine(MachineActions):
         case = self.pick(n, "PROPOSED", "APPROVED")
         self.withdraw_in_chat(case, min(case.asked - case.authors, default=case.first))
 
+    @event("PROPOSED", "APPROVED", weight=1, n=which)
+    def leave_and_sign(self, n: int) -> None:
+        """Somebody who joined cancels, and then tries to approve."""
+        case = self.pick(n, "PROPOSED", "APPROVED")
+        for name in [name for name in NAMES if f"oidc:{name}" in case.authors - {case.first}][:1]:
+            self.take_back(case, name)
+            self.vote(case, name, "approve")
+
     @event("APPROVED", weight=2, n=which, releaser=st.sampled_from((ANA_IN_SLACK, "slack:T1/BEN")))
     def run_with_unread_message(self, n: int, releaser: str) -> None:
         stage = self.stage

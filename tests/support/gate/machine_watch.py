@@ -119,8 +119,8 @@ class Watch(World):
                 frame.snapshot = self.facts.look(frame.asks)
             case "change.join", Case():
                 self._add_joiners(case, self.cases[body["request"]])
-            case "change.cancel" | "change.withdraw" | "change.release", Case():
-                self._note_intervention(case, kind, frame.person)
+            case "change.cancel" | "change.withdraw" | "change.release" | "change.leave", Case():
+                self._note_intervention(case, kind, frame)
             case "change.intend", Case():
                 self._begins(case, frame)
             case "change.step", Case() if body["state"] == "started":
@@ -130,8 +130,11 @@ class Watch(World):
             case _, Case() if kind.startswith("change."):
                 self._moved(case, kind.removeprefix("change."), body, frame)
 
-    def _note_intervention(self, case: Case, kind: str, person_id: str) -> None:
-        is_author = self.facts.canonical(person_id) in map(self.facts.canonical, case.authors)
+    def _note_intervention(self, case: Case, kind: str, frame: Frame) -> None:
+        if kind == "change.leave":
+            self._note_leaving(case, frame)
+            return
+        is_author = self.facts.canonical(frame.person) in map(self.facts.canonical, case.authors)
         if kind != "change.cancel" and not is_author:
             raise Violated(f"{kind} by somebody who neither asked nor joined ({case})")
         if kind == "change.release":
@@ -140,6 +143,19 @@ class Watch(World):
         else:
             case.stopped = True
         self.tally[kind] += 1
+
+    def _note_leaving(self, case: Case, frame: Frame) -> None:
+        """The model keeps the person among the requesters, so the checks of every signature still bar them."""
+        person = self.facts.canonical(frame.person)
+        problems = {
+            "a stop only left the request": frame.op != "revoke",
+            "the first requester only left": person == self.facts.canonical(case.first),
+            "somebody left who never asked": person not in self.facts.requesters(case),
+        }
+        self._hold(
+            case, [name for name, holds in problems.items() if holds and not (case.forged or case.bent)]
+        )
+        self.tally["change.leave"] += 1
 
     def _add_joiners(self, case: Case, joining_case: Case) -> None:
         if (case.action, case.args) != (joining_case.action, joining_case.args):

@@ -157,6 +157,9 @@ def test_a_change_is_the_documented_object_at_every_stage(
             "owner_notice",
             "reason_hidden",
             "ending",
+            "left_by",
+            "undoes",
+            "undone_by",
         }
         assert {*document, *optional_fields} == {*schema["properties"]}
     card = schema["properties"]["card"]["oneOf"][1]

@@ -182,9 +182,9 @@ def test_a_message_just_after_the_request_withdraws_or_keeps_it(start_team, text
 def test_after_a_stop_each_request_is_withdrawn_or_named_as_remaining_without_a_model(start_team, seed):
     generator = random.Random(seed)
     route = ("reply", "twice", "channel", "button")[seed % 4]
-    status = ("is withdrawn", "stays open", "is not withdrawn: it has already run")[seed % 3]
+    status = "is not withdrawn: it has already run" if seed % 3 == 2 else "is withdrawn"
     team = start_team(hear_replies=generator.random() < 0.5)
-    if status == "stays open":
+    if seed % 3 == 1:  # Ana joins a request from another thread.
         team.request("bo", "@interlock set it", calls=[build_note_request("first")])
         team.root = ""
     team.request("ana", "@interlock set it", calls=[build_note_request("first")])
