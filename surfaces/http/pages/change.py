@@ -23,7 +23,11 @@ from interlock.surfaces.change_differences import Difference
 from interlock.surfaces.change_json import format_request_command
 from interlock.surfaces.change_summary import RequestSummary, summarize_request
 from interlock.surfaces.http.pages.change_preview import render_change_preview
-from interlock.surfaces.http.pages.change_progress import is_in_progress, render_change_progress
+from interlock.surfaces.http.pages.change_progress import (
+    can_still_move,
+    is_in_progress,
+    render_change_progress,
+)
 from interlock.surfaces.http.pages.forms import (
     ChangePageView,
     render_decision_section,
@@ -43,8 +47,6 @@ from interlock.surfaces.http.pages.layout import (
 from interlock.surfaces.http.pages.navigation import CHANGES_NAV, CHAT_NAV
 from interlock.surfaces.http.pages.rehearsal import render_rehearsed_approval
 
-REFRESH_SECONDS = 3
-_TRANSIENT_STATES = ("REQUESTED", "APPROVED", "CLAIMED")
 _MAX_STATE_LENGTH = 400
 _ARROW = " -> "
 STATE_DESCRIPTIONS: Mapping[str, str] = {
@@ -82,14 +84,13 @@ def render_change_page(
     details. The decision form comes last and stays visible.
     """
     summary = summarize_request(change, view.site.names)
-    is_moving = change.state in _TRANSIENT_STATES
     forms = (
         render_settle_form(change, view),
         render_review_section(change, view),
         render_revoke_form(change, view) if change.state != "REQUESTED" else EMPTY_HTML,
         EMPTY_HTML if view.is_rehearsed else render_decision_section(change, view),
     )
-    should_refresh = is_moving and not view.problem and not any(form.markup for form in forms)
+    should_follow = can_still_move(change) and not (view.problem or view.is_rehearsed)
     awaits_decision = change.state == "PROPOSED"
     cap_warning = change.format_cap_warning()
     standing = join_html(
@@ -133,7 +134,7 @@ def render_change_page(
         site=view.site,
         viewer_id=view.viewer_id,
         current_nav_item=CHANGES_NAV,
-        refresh_seconds=REFRESH_SECONDS if should_refresh else 0,
+        follow_url=f"/changes/{quote(change.id)}" if should_follow else "",
         include_time_script=True,
         main_class="narrow change",
     )

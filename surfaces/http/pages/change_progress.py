@@ -27,6 +27,12 @@ def is_in_progress(change: Change) -> bool:
     return change.state in _STEP_BY_OPEN_STATE
 
 
+def can_still_move(change: Change) -> bool:
+    """Return whether a page follows the change: it is in progress, or waits for its end or for a person."""
+    awaits_review = change.night_approval is not None and change.night_approval.review is None
+    return is_in_progress(change) or change.awaits_end or awaits_review or change.state == "OUTCOME_UNKNOWN"
+
+
 def has_ended_symptom(change: Change) -> bool:
     return change.follow_up is not None and change.follow_up.stage in ("gone", "held")
 

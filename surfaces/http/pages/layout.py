@@ -12,7 +12,7 @@ from collections.abc import Callable
 from interlock.surfaces.demo.roles import APPROVER, REQUESTER, build_role_principal
 from interlock.surfaces.http.pages.html import EMPTY_HTML, Child, Html, join_html, render_tag
 from interlock.surfaces.http.pages.navigation import DEMO_ROLE_PATH, SIGN_OUT_PATH, NavigationItem, Site
-from interlock.surfaces.http.pages.style import CHAT_SCRIPT, LOCAL_TIMES_SCRIPT, STYLE
+from interlock.surfaces.http.pages.style import BASIC_SCRIPT, CHAT_SCRIPT, STYLE
 
 STREAM_MARKER = Html("\0")
 """Marks the position at which streamed content is inserted.
@@ -32,7 +32,7 @@ def render_page(
     site: Site,
     viewer_id: str | None = "",
     current_nav_item: NavigationItem | None = None,
-    refresh_seconds: int = 0,
+    follow_url: str = "",
     include_script: bool = False,
     include_time_script: bool = False,
     heading: Child = None,
@@ -48,20 +48,19 @@ def render_page(
     `viewer_id` is the signed-in user. None means that the user was not checked, and the page then does not
     mention sign-in.
 
-    The browser reloads the page after `refresh_seconds`. Never set this for a page with a form.
+    Pass the page's address as `follow_url` while its subject is unfinished. Either script then keeps it current.
 
-    `include_script` adds the full script, and `include_time_script` adds only the part that shows times. Each
-    needs the matching response headers from the `style` module.
+    `include_script` adds the full script, and `include_time_script` adds only the parts that show times and follow.
+    Each needs the matching response headers from the `style` module.
     """
     head = render_tag(
         "head",
         render_tag("meta", charset="utf-8"),
         render_tag("meta", name="viewport", content="width=device-width, initial-scale=1"),
         render_tag("meta", name="color-scheme", content="light dark"),
-        render_tag("meta", http_equiv="refresh", content=str(refresh_seconds)) if refresh_seconds else None,
         render_tag("title", f"{title} - Interlock"),
         Html(f"<style>{STYLE}</style>"),
-        Html(f"<script>{CHAT_SCRIPT if include_script else LOCAL_TIMES_SCRIPT}</script>")
+        Html(f"<script>{CHAT_SCRIPT if include_script else BASIC_SCRIPT}</script>")
         if include_script or include_time_script
         else None,
     )
@@ -71,7 +70,16 @@ def render_page(
         _render_page_header(site, viewer_id, current_nav_item),
         _render_recording_banner(site, viewer_id) if site.recording_label else None,
         sidebar,
-        render_tag("main", main_heading, *body, id="main", tabindex="-1", class_=main_class),
+        render_tag(
+            "main",
+            main_heading,
+            *body,
+            id="main",
+            tabindex="-1",
+            class_=main_class,
+            data_follow=follow_url or None,
+            data_pending=bool(follow_url),
+        ),
     )
     return "<!doctype html>\n" + (render_tag("html", head, body_element, lang="en")).markup + "\n"
 

@@ -2,7 +2,7 @@
 
 Reading them has no effect. A decision is a form that carries the session's CSRF token and the digest.
 
-Guarantees: the only script shows times and cannot make requests. Every error is shown as a page that says
+Guarantees: the only script shows times and loads the page again. Every error is shown as a page that says
 what to do next. A posted form ends in a redirect to the change, so reloading the page decides nothing.
 """
 

@@ -49,8 +49,8 @@ def _end_line(line: str, next_line: str) -> str:
 
 
 STYLE = re.sub(r"\s?([;{}>])\s?|(?<=[:,]) ", r"\1", _read_assets("style.css", "chat.css", "instruments.css"))
-LOCAL_TIMES_SCRIPT = _read_assets("times.js")
-CHAT_SCRIPT = _read_assets("times.js", "chat.js", "plots.js", "live.js")
+BASIC_SCRIPT = _read_assets("times.js", "follow.js")
+CHAT_SCRIPT = _read_assets("times.js", "follow.js", "chat.js", "plots.js", "forms.js")
 ATTACHMENTS_SCRIPT = _read_assets("pictures.js", "files.js")
 
 
@@ -80,8 +80,10 @@ def _build_security_headers(*extra_directives: str) -> dict[str, str]:
 
 
 STATIC_PAGE_HEADERS = _build_security_headers()
-TIMES_SCRIPT_HEADERS = _build_security_headers(f"script-src {_format_csp_hash_source(LOCAL_TIMES_SCRIPT)}")
-"""Headers for a page whose script only shows local times. That script may make no requests."""
+TIMES_SCRIPT_HEADERS = _build_security_headers(
+    f"script-src {_format_csp_hash_source(BASIC_SCRIPT)}", "connect-src 'self'"
+)
+"""Headers for a page whose script only shows local times and loads the page again."""
 CHAT_SCRIPT_HEADERS = _build_security_headers(
     f"script-src {_format_csp_hash_source(CHAT_SCRIPT)} {_format_csp_hash_source(ATTACHMENTS_SCRIPT)}",
     "connect-src 'self'",

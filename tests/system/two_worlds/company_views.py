@@ -41,7 +41,7 @@ ROUTE_CASES = {
         GET /conversations/{name}  GET /api/v1/conversations/{name}/events  GET /api/v1/evidence/{handle}
         GET /conversations/{name}/{number}/patch  GET /conversations/{name}/{number}/csv/{item}
         GET /conversations/{name}/{number}/markdown  GET /conversations/{name}/{number}/evidence/{item}
-        GET /conversations/{name}/{number}/incident  GET /conversations/{name}/{number}/changes
+        GET /conversations/{name}/{number}/incident
         GET /conversations/{name}/{number}/feedback  GET /conversations/{name}/{number}/offers/{index}
         POST /conversations/{name}/{number}/offers/{index}  POST /conversations/{name}/{number}/request
         POST /conversations/{name}/{number}/note  POST /conversations/{name}/{number}/feedback

@@ -1,13 +1,17 @@
 // Asks over the event stream of the API and shows what the server rendered. Without it every form and link works as it is.
 
 const $ = (selector, within = document) => within.querySelector(selector);
-let asking = null, closing = false;
+let asking = null, closing = false, shownPath = location.pathname;
 const RETRY_SECONDS = [1, 3, 5, 10, 10, 15, 15, 30, 30];
 const STOP_PATTERN = /^[^\p{L}\p{N}]*(?:(?:no|wait|please)[^\p{L}\p{N}]+)*stop(?:[^\p{L}\p{N}]+please)?[^\p{L}\p{N}]*$/iu;
 
-async function load(url) {
-  const answer = await fetch(url, { headers: { accept: "text/html" } });
-  return new DOMParser().parseFromString(await answer.text(), "text/html");
+// Without the part, the link's own page says why. Only a lost session or network leaves the person here, with their text.
+async function loadLinkedPart(link, selector) {
+  const { status, page } = await loadPage(link.href).catch(() => ({}));
+  showLoadStatus(!status || status === 401 ? status : 200);
+  const part = page && $(selector, page);
+  if (!part && status && status !== 401) location.assign(link.href);
+  return part;
 }
 
 async function* events(body) {
@@ -141,10 +145,10 @@ async function stopQuestion(turn) {
 
 async function ask(question, conversation, cluster, attachments) {
   const turn = new Answering(question), turns = $("#turns"), place = `/conversations/${encodeURIComponent(conversation)}`;
-  $("#newest")?.removeAttribute("id");
+  rememberServedPart();
   document.body.classList.add("asking");
   turns.append(turn.turn);
-  if (location.pathname !== place) history.pushState({}, "", place);
+  if (location.pathname !== place) history.pushState({}, "", shownPath = place);
   turn.turn.scrollIntoView({ block: "start" });
   turn.top = scrollY;
   asking = new AbortController();
@@ -155,7 +159,7 @@ async function ask(question, conversation, cluster, attachments) {
     attachments = await window.sendAttachments?.(attachments, conversation, turn.status, asking.signal);
     const body = JSON.stringify({ question, conversation, cluster, ...attachments });
     last = await streamAnswerWithRetries(turn, body, asking.signal) ?? {};
-    if (last.type === "answer") await settle(turn, last.answer, place);
+    if (last.type === "answer") await showStoredAnswer(turn, last.answer);
     else if (last.error) turn.end(last.error, last.hint);
     else turn.end("The service cannot be reached", "Ask again when you are connected");
   } catch (error) {
@@ -177,26 +181,29 @@ async function ask(question, conversation, cluster, attachments) {
 }
 
 // The finished turn as the server renders it; its words alone where it could not be stored.
-async function settle(turn, answer, place) {
-  const page = await load(place), newest = $("#newest", page);
-  if (!newest || document.getElementById(newest.firstElementChild.id)) {
+async function showStoredAnswer(turn, answer) {
+  const isUnmoved = Math.abs(scrollY - turn.top) < 5, earlierTurn = $("#newest");
+  await updatePage();
+  if ($("#newest") === earlierTurn) {
     turn.say(answer.answer);
     return turn.end(answer.limits[0]);
   }
-  tellTimes(newest);
-  const unmoved = Math.abs(scrollY - turn.top) < 5;
-  turn.turn.replaceWith(newest);
-  showSidebar($("#sidebar", page));
-  if (unmoved) newest.scrollIntoView({ block: "start" });
-  document.title = page.title;
-  $(".dock .chips")?.remove();
-  const next = $(".dock .chips", page);
-  if (next) $(".composer").before(next);
+  turn.turn.remove();
+  if (isUnmoved) $("#newest").scrollIntoView({ block: "start" });
 }
 
+document.addEventListener("updated", ({ detail: page }) => {
+  if (!$("#sidebar", page)) return;
+  showSidebar($("#sidebar", page));
+  const chips = $(".dock .chips", page);
+  if (chips?.isEqualNode($(".dock .chips"))) return;
+  $(".dock .chips")?.remove();
+  if (chips) $(".composer").before(chips);
+});
+
 function showSidebar(sidebar) {
-  if ($("#sidebar:focus-within")) return;
   tellTimes(sidebar);
+  if ($("#sidebar:focus-within, #recent:popover-open") || sidebar.isEqualNode($("#sidebar"))) return;
   $("#sidebar")?.remove();
   $("main").before(sidebar);
 }
@@ -255,8 +262,8 @@ document.addEventListener("click", async event => {
 
 // Evidence beside the answer; on a phone over it.
 async function open(link) {
-  const page = await load(link.href), article = $("#evidence", page);
-  if (!article) return location.assign(link.href);
+  const article = await loadLinkedPart(link, "#evidence");
+  if (!article) return;
   const opener = link.closest("#beside") ? $("[aria-expanded=true]") : link;
   if ($("#beside")) remove();
   else history.pushState({}, "");
@@ -309,5 +316,5 @@ document.addEventListener("keydown", event => {
 addEventListener("popstate", () => {
   if (closing) closing = false;
   else if ($("#beside")) remove();
-  else location.reload();
+  else if (location.pathname !== shownPath) location.reload();
 });

@@ -1,16 +1,12 @@
 // Files that are chosen, dropped or pasted go with the next question. Nothing is sent before it is asked.
 const fileLimits = document.currentScript.dataset;
 const composer = document.querySelector(".composer");
-const fileProblem = createElement("p", { className: "alert", role: "alert", hidden: true });
+const fileProblem = buildElement("p", { className: "alert", role: "alert", hidden: true });
 const attachedFiles = new Map();
 
-function createElement(tag, properties) {
-  return Object.assign(document.createElement(tag), properties);
-}
-
 function addAttachButton() {
-  const picker = createElement("input", { type: "file", multiple: true, hidden: true });
-  const button = createElement("button", { type: "button", className: "attach", textContent: "+" });
+  const picker = buildElement("input", { type: "file", multiple: true, hidden: true });
+  const button = buildElement("button", { type: "button", className: "attach", textContent: "+" });
   button.title = button.ariaLabel = "Attach files";
   button.addEventListener("click", () => picker.click());
   picker.addEventListener("change", () => {
@@ -22,7 +18,7 @@ function addAttachButton() {
 }
 
 function addRemoveButton(label, removeAttachment) {
-  const button = createElement("button", { type: "button", className: "attached", textContent: `Remove ${label}` });
+  const button = buildElement("button", { type: "button", className: "attached", textContent: `Remove ${label}` });
   button.addEventListener("click", () => {
     removeAttachment();
     composer.elements.question.focus();

@@ -54,8 +54,6 @@ class TurnView:
     links: LinkSettings = field(default_factory=LinkSettings)
     names: DisplayNames = field(default_factory=DisplayNames)
     changes: Sequence[Change] = ()
-    live_url: str = ""
-    """The address that serves the turn's changes again, or '' if the page does not update them."""
 
     @property
     def path(self) -> str:

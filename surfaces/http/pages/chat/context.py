@@ -146,10 +146,7 @@ class ChatContext:
         )
 
     def attach_changes(self, turns: Sequence[TurnView], reader: Principal) -> list[TurnView]:
-        """Add to each turn of a conversation the changes that followed it and that the reader may see.
-
-        Only the owner's page updates them, because each read of a shared conversation goes into the audit log.
-        """
+        """Add to each turn of a conversation the changes that followed it and that the reader may see."""
         if self.change_client is None:
             return list(turns)
         changes: Sequence[Change] = ()
@@ -160,12 +157,7 @@ class ChatContext:
         changes_by_turn = assign_changes_to_turns(turns, changes)
         names = self.auth.load_names() if changes else DisplayNames()
         return [
-            replace(
-                turn_view,
-                changes=changes_by_turn[turn_view.turn.number],
-                names=names,
-                live_url=f"{turn_view.path}/changes" if turn_view.turn.principal == reader.id else "",
-            )
+            replace(turn_view, changes=changes_by_turn[turn_view.turn.number], names=names)
             for turn_view in turns
         ]
 

@@ -7,11 +7,13 @@ from __future__ import annotations
 import json
 from collections.abc import Iterator, Sequence
 from functools import cache
+from urllib.parse import quote
 
 from interlock.agent.answers.events import TurnEvent
 from interlock.agent.changes.offers.runbook_update import RUNBOOK_CORRECTION_QUESTION
 from interlock.core.messaging.events import ProposalEvent, StatusEvent, ToolFinished, ToolStarted
 from interlock.core.text.wording import shorten_with_ellipsis
+from interlock.surfaces.http.pages.change_progress import can_still_move
 from interlock.surfaces.http.pages.chat.answer import TurnView
 from interlock.surfaces.http.pages.chat.home import render_question_dock
 from interlock.surfaces.http.pages.chat.incident_data import IncidentData
@@ -36,12 +38,9 @@ def render_conversation_page(
     clusters: Sequence[str] = (),
 ) -> str:
     """Render all turns of a conversation, oldest first, with a form for the next question."""
-    articles = [render_turn_article(turn_view, is_first=not index) for index, turn_view in enumerate(turns)]
     return render_page(
         shorten_with_ellipsis(turns[0].question, _MAX_TITLE_LENGTH),
-        render_tag(
-            "div", *articles[:-1], render_tag("div", articles[-1], sharing_form, id="newest"), id="turns"
-        ),
+        render_turn_list(conversation, turns, sharing_form),
         render_tag("p", render_tag("a", "Ask something new", href="/"), class_="hint"),
         render_question_dock(
             conversation,
@@ -57,6 +56,27 @@ def render_conversation_page(
         heading=EMPTY_HTML,
         main_class="narrow",
         sidebar=sidebar,
+    )
+
+
+def render_turn_list(conversation: str, turns: Sequence[TurnView], sharing_form: Html = EMPTY_HTML) -> Html:
+    """Render the part of the owner's page that follows the conversation."""
+    rows = (
+        render_tag(
+            "div",
+            render_turn_article(turn_view, is_first=turn_view is turns[0]),
+            sharing_form if turn_view is turns[-1] else None,
+            id="newest" if turn_view is turns[-1] else None,
+            data_key=str(turn_view.turn.number),
+        )
+        for turn_view in turns
+    )
+    return render_tag(
+        "div",
+        *rows,
+        id="turns",
+        data_follow=f"/conversations/{quote(conversation)}",
+        data_pending=any(can_still_move(change) for turn_view in turns for change in turn_view.changes),
     )
 
 

@@ -33,7 +33,7 @@ def render_home_page(
     conversation: str,
     first_turns: Sequence[Turn],
     now: datetime,
-    pending_template: Html,
+    empty_conversation: Html,
     *,
     site: Site,
     user_id: str,
@@ -41,7 +41,7 @@ def render_home_page(
 ) -> str:
     """Render the home page with a placeholder for the current problems.
 
-    The script shows `pending_template` while a question is being answered.
+    The script fills `empty_conversation` when a question is asked.
     """
     return render_page(
         "Ask why something is broken",
@@ -49,8 +49,7 @@ def render_home_page(
             "p", "Everything can be looked at, nothing is changed without a signature.", class_="soft"
         ),
         render_question_dock(conversation, placeholder="why does checkout fail?", clusters=clusters),
-        render_tag("div", id="turns"),
-        pending_template,  # before the slow part, so that the user can ask while that part loads
+        empty_conversation,  # before the slow part, so that the user can ask while that part loads
         STREAM_MARKER,
         render_past_conversations(first_turns, now),
         site=site,

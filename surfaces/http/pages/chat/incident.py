@@ -41,6 +41,8 @@ _MAX_OPEN_ROWS = 3
 def render_incident_page(context: ChatContext, caller: Caller, turn_view: TurnView) -> str:
     """Render the page of the incident that an answer describes."""
     back_url = f"{turn_view.path.rpartition('/')[0]}#turn-{turn_view.turn.number}"
+    # Each read of a shared conversation goes into the audit log, so only its owner's page follows.
+    is_own_turn = turn_view.turn.principal == caller.principal.id
     return render_page(
         "Incident",
         render_tag(
@@ -50,9 +52,8 @@ def render_incident_page(context: ChatContext, caller: Caller, turn_view: TurnVi
             class_="crumbs",
         ),
         render_live_status(turn_view),
-        *render_diagnosis_sections(
-            turn_view, render_live_changes(turn_view, turn_view.live_url, turn_view.path)
-        ),
+        *render_diagnosis_sections(turn_view, render_live_changes(turn_view, turn_view.path)),
+        follow_url=f"{turn_view.path}/incident" if is_own_turn else "",
         site=context.build_site_for_caller(caller),
         viewer_id=caller.principal.id,
         current_nav_item=CHAT_NAV,

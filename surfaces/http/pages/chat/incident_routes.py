@@ -96,7 +96,11 @@ class IncidentPages:
         def build_incident_response(caller: Caller) -> Response:
             incident = self._incidents.get(caller.principal, id)
             return self._build_page_response(
-                caller, incident.title, *self._render_incident_sections(caller, incident), main_class="wide"
+                caller,
+                incident.title,
+                *self._render_incident_sections(caller, incident),
+                main_class="wide",
+                follow_url=f"/incidents/{quote(incident.id)}",  # A resolved incident can fire again.
             )
 
         return await self._context.serve_authenticated_page(request, build_incident_response)
@@ -115,7 +119,7 @@ class IncidentPages:
             return self._context.build_error_response(error, request)
 
     def _build_page_response(
-        self, caller: Caller, title: str, *sections: Html, main_class: str | None = None
+        self, caller: Caller, title: str, *sections: Html, main_class: str | None = None, follow_url: str = ""
     ) -> Response:
         markup = render_page(
             title,
@@ -125,6 +129,7 @@ class IncidentPages:
             current_nav_item=INCIDENTS_NAV,
             include_script=True,
             main_class=main_class,
+            follow_url=follow_url,
         )
         return build_html_response(markup, headers=CHAT_SCRIPT_HEADERS)
 
@@ -249,7 +254,7 @@ class IncidentPages:
             ]
             yield from render_diagnosis_sections(
                 turn_view,
-                render_live_changes(turn_view, path, offers_path) + action_buttons,
+                render_live_changes(turn_view, offers_path) + action_buttons,
                 alert_marks,
                 is_resolved=is_resolved,
             )

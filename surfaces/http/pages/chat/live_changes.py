@@ -1,12 +1,8 @@
-"""Renders the parts of a turn that follow its changes: the status line, the progress and the remaining offers.
-
-`live.js` fetches them again from `data-source` while a part is marked `data-pending`.
-"""
+"""Renders the parts of a turn that depend on its changes: the status line, the progress and the remaining offers."""
 
 from __future__ import annotations
 
 from collections.abc import Sequence
-from hashlib import sha256
 from urllib.parse import quote
 
 from interlock.approvals.state.changes import Change
@@ -47,17 +43,11 @@ def assign_changes_to_turns(turns: Sequence[TurnView], changes: Sequence[Change]
 
 def render_live_status(turn_view: TurnView) -> Html:
     is_fixed = any(map(has_ended_symptom, turn_view.changes))
-    return _render_live_part(
-        f"status-{turn_view.turn.number}", render_status_line(turn_view.answer, is_fixed=is_fixed)
-    )
+    return render_tag("div", render_status_line(turn_view.answer, is_fixed=is_fixed), aria_live="polite")
 
 
-def render_live_changes(turn_view: TurnView, source_url: str, offers_path: str) -> Html:
-    """Render the turn's changes, and its remaining offers.
-
-    `source_url` serves this part again, and is '' if the page does not update it. No offers are shown if
-    `offers_path` is ''.
-    """
+def render_live_changes(turn_view: TurnView, offers_path: str) -> Html:
+    """Render the turn's changes, and its remaining offers. No offers are shown if `offers_path` is ''."""
     changes = turn_view.changes
     offer_indexes = _list_remaining_offers(turn_view) if offers_path else []
     offers = render_offer_buttons(turn_view, offers_path, offer_indexes)
@@ -67,12 +57,8 @@ def render_live_changes(turn_view: TurnView, source_url: str, offers_path: str) 
     rows = [_render_change_card(change, turn_view) for change in changes] or _render_stored_requests(
         turn_view
     )
-    return _render_live_part(
-        f"changes-{turn_view.turn.number}",
-        (render_tag("ul", *rows, class_="changes") if rows else EMPTY_HTML) + offers,
-        source_url,
-        is_pending=any(map(is_in_progress, changes)),
-    )
+    cards = render_tag("ul", *rows, class_="changes") if rows else EMPTY_HTML
+    return render_tag("div", cards, offers, id=f"changes-{turn_view.turn.number}", aria_live="polite")
 
 
 def _list_remaining_offers(turn_view: TurnView) -> list[int]:
@@ -87,20 +73,6 @@ def _list_remaining_offers(turn_view: TurnView) -> list[int]:
         for index, offer in enumerate(turn_view.answer.offers)
         if not any(change.matches_request(offer.action, offer.args) for change in changes)
     ]
-
-
-def _render_live_part(
-    element_id: str, content: Html, source_url: str = "", *, is_pending: bool = False
-) -> Html:
-    return render_tag(
-        "div",
-        content,
-        id=element_id,
-        data_live=sha256(f"{is_pending}{content.markup}".encode()).hexdigest()[:12],
-        data_source=source_url or None,
-        data_pending=is_pending,
-        aria_live="polite",
-    )
 
 
 def _render_change_card(change: Change, turn_view: TurnView) -> Html:

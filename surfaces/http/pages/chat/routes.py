@@ -30,6 +30,7 @@ from interlock.surfaces.http.pages.chat.conversation_page import (
     render_conversation_page,
     render_pending_turn_template,
     render_shared_conversation_page,
+    render_turn_list,
 )
 from interlock.surfaces.http.pages.chat.current_problems import CurrentProblemsCache
 from interlock.surfaces.http.pages.chat.evidence import render_evidence_article, render_evidence_page
@@ -39,7 +40,6 @@ from interlock.surfaces.http.pages.chat.home import (
     render_home_page,
 )
 from interlock.surfaces.http.pages.chat.incident import render_incident_page
-from interlock.surfaces.http.pages.chat.live_changes import render_live_changes, render_live_status
 from interlock.surfaces.http.pages.chat.markdown import render_turn_as_markdown
 from interlock.surfaces.http.pages.chat.sharing import (
     find_turn_of_file_link,
@@ -77,7 +77,6 @@ class ChatPages:
         router.add_api_route(f"{answer_path}/markdown", self.export_answer_as_markdown, methods=["GET"])
         router.add_api_route(f"{answer_path}/evidence/{{item}}", self.show_evidence, methods=["GET"])
         router.add_api_route(f"{answer_path}/incident", self.show_incident, methods=["GET"])
-        router.add_api_route(f"{answer_path}/changes", self.show_turn_changes, methods=["GET"])
         return router
 
     async def show_home_page(self, request: Request) -> Response:
@@ -278,17 +277,6 @@ class ChatPages:
 
         return await self._context.serve_authenticated_page(request, build_incident_response)
 
-    async def show_turn_changes(self, request: Request, name: str, number: int) -> Response:
-        """Return the parts of a turn that follow its changes, for the script that keeps them current."""
-
-        def build_fragment_response(caller: Caller) -> Response:
-            turn = self._context.load_turn(name, number, caller.principal, with_changes=True)
-            return build_html_response(
-                (render_live_status(turn) + render_live_changes(turn, turn.live_url, turn.path)).markup
-            )
-
-        return await self._context.serve_authenticated_page(request, build_fragment_response)
-
     def _list_own_conversations(self, caller: Caller) -> list[Turn]:
         conversations = self._context.runtime.conversations
         try:
@@ -301,7 +289,7 @@ class ChatPages:
             conversation,
             self._list_own_conversations(caller),
             SystemClock().now(),
-            render_pending_turn_template(),
+            render_turn_list(conversation, []) + render_pending_turn_template(),
             site=self._context.build_site_for_caller(caller),
             user_id=caller.principal.id,
             clusters=self._context.list_selectable_clusters(caller.principal),

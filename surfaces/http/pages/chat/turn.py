@@ -29,7 +29,7 @@ def render_turn_article(turn_view: TurnView, *, is_first: bool = False) -> Html:
         render_typed_parts(turn_view),
         render_result_tables(turn_view),
         render_note_proposal(turn_view),
-        render_live_changes(turn_view, turn_view.live_url, turn_view.path),
+        render_live_changes(turn_view, turn_view.path),
         render_answer_plots(turn_view),
         _render_answer_toolbar(turn_view),
         render_answer_details(turn_view),

@@ -158,7 +158,7 @@ def test_a_note_among_the_lines_of_a_log_leaves_them_lines() -> None:
 
 def test_style_and_script_can_stand_in_a_page() -> None:
     assert "</" not in STYLE and "<!--" not in CHAT_SCRIPT and "</script" not in CHAT_SCRIPT.lower()
-    assert len(STYLE) + len(CHAT_SCRIPT) < 50_000
+    assert len(STYLE) + len(CHAT_SCRIPT) < 58_000
 
 
 @pytest.mark.parametrize(
