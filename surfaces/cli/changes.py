@@ -309,7 +309,7 @@ def _format_change_outcome(outcome: Mapping[str, Any] | None, *, is_demo: bool) 
         yield escape_invisible_chars(f"to undo: {command}", multiline=False)
 
 
-def _iter_later_events(change: Document) -> Iterator[str]:
+def _iter_later_events(change: ChangeDocument) -> Iterable[str]:
     lines = [
         f"{_format_person(change, person_id)} left the request" for person_id in change.get("left_by", ())
     ]
