@@ -81,6 +81,7 @@ class PolicyDenied(InterlockError):
 
     def __init__(self, message: str, *, rule: str, hint: str | None = None) -> None:
         super().__init__(f"{message} (rule: {rule})", hint=hint)
+        self.plain_message = message
         self.rule = rule
 
 

@@ -29,6 +29,7 @@ from interlock.surfaces.auth.oauth_scopes import OAuthScope, resolve_oauth_scope
 from interlock.surfaces.auth.sessions import SESSION_COOKIE, Session, Sessions
 
 PEER_CERTIFICATE_KEY = "interlock.peer_certificate"
+CALLER_SCOPE_KEY = "interlock.caller"
 ALL_SCOPES = "*"
 _ALERT_WEBHOOK_PATH = "/api/v1/alerts"
 
@@ -111,12 +112,13 @@ class Authenticator:
         Raises Unauthenticated if the request has no valid credential.
         """
         try:
-            return self._verify_credential(request)
+            caller = request.scope[CALLER_SCOPE_KEY] = self._verify_credential(request)
         except Unauthenticated as error:
             credential_type = self._detect_credential_type(request)
             if credential_type:  # a request without a credential is not a failed sign-in
                 self._on_failure(credential_type, error.message)
             raise
+        return caller
 
     def _detect_credential_type(self, request: Request) -> str:
         """Return the type of credential that counts for this request, or '' if it has none."""

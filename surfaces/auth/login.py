@@ -12,6 +12,7 @@ from __future__ import annotations
 
 import base64
 import hashlib
+import re
 import secrets
 from collections.abc import Callable
 from datetime import timedelta
@@ -33,6 +34,10 @@ from interlock.surfaces.auth.sessions import SESSION_COOKIE, Sessions
 from interlock.surfaces.auth.signins import SignInAuditor
 
 LOGIN_COOKIE = "interlock_login"
+"""Begins the name of a login's cookie. Each login has its own, because a person may open several links at once."""
+RETURN_PATH_SCOPE_KEY = "interlock.return_path"
+_LOGIN_COOKIE_PATTERN = re.compile(rf"{LOGIN_COOKIE}_[0-9a-f]+")
+_MAX_LOGIN_COOKIES = 6
 LOGIN_COOKIE_LIFETIME = timedelta(minutes=10)
 _DECISION_MAX_AGE, _READING_MAX_AGE = 120, 365 * 86_400
 """How old, in seconds, a session at the provider may be: on the way to a change's page, and otherwise."""
@@ -75,12 +80,17 @@ class Login:
         routes.add_api_route("/login/callback", self.handle_login_callback, methods=["GET"])
         return routes
 
-    async def start_login(self, back: str = "/", fresh: bool = False) -> Response:
+    async def start_login(self, request: Request, back: str = "/", fresh: bool = False) -> Response:
         """Redirect the browser to the identity provider.
 
         With `fresh`, the provider must authenticate the user again.
         """
-        return await self._redirect_to_identity_provider(sanitize_return_path(back), fresh)
+        response = await self._redirect_to_identity_provider(sanitize_return_path(back), fresh)
+        # A browser sends the oldest cookie first, and a proxy refuses a request with too many.
+        earlier_cookies = [name for name in request.cookies if _LOGIN_COOKIE_PATTERN.fullmatch(name)]
+        for name in earlier_cookies[: 1 - _MAX_LOGIN_COOKIES]:
+            response.delete_cookie(name, path="/login")
+        return response
 
     async def _redirect_to_identity_provider(
         self, return_path: str, force_login: bool, scope: str = ""
@@ -108,8 +118,7 @@ class Login:
             "back": return_path,
             "scope": scope,
         }
-        login_cookie = self._encode_login_cookie({**login_state, "fresh": "yes" if force_login else ""})
-        self._set_cookie(response, LOGIN_COOKIE, login_cookie, LOGIN_COOKIE_LIFETIME, path="/login")
+        self._set_login_cookie(response, {**login_state, "fresh": "yes" if force_login else ""})
         return response
 
     async def handle_login_callback(
@@ -121,6 +130,9 @@ class Login:
         """
         try:
             pending_login = self._read_pending_login(request, state)
+            return_path = request.scope[RETURN_PATH_SCOPE_KEY] = str(pending_login["back"])
+            if "verifier" not in pending_login:  # The person has pressed Back after signing in.
+                return RedirectResponse(return_path, 303)
             if (
                 error == "invalid_scope"
                 and pending_login.get("scope") != MINIMAL_SCOPE
@@ -128,7 +140,7 @@ class Login:
             ):
                 # A provider may advertise scopes that some of its clients are not allowed to request.
                 return await self._redirect_to_identity_provider(
-                    str(pending_login["back"]), bool(pending_login.get("fresh")), MINIMAL_SCOPE
+                    return_path, bool(pending_login.get("fresh")), MINIMAL_SCOPE
                 )
             claims = await self._exchange_code_for_verified_claims(pending_login, code, error)
         except Unauthenticated as failure:
@@ -139,16 +151,16 @@ class Login:
             lambda: self._signins.record_success(principal.id, method="login", acr=claims.acr)
         )
         await run_in_threadpool(self._on_id_token, claims)
-        response = RedirectResponse(str(pending_login["back"]), 303)
+        response = RedirectResponse(return_path, 303)
         cookie = await run_in_threadpool(self._sessions.create_login_cookie, claims)
         self._set_cookie(response, SESSION_COOKIE, cookie, self._sessions.lifetime, path="/")
-        response.delete_cookie(LOGIN_COOKIE, path="/login")
+        self._set_login_cookie(response, {"state": state, "back": return_path})
         return response
 
     def _read_pending_login(self, request: Request, state: str) -> dict[str, Any]:
-        pending_login = self._decode_login_cookie(request.cookies.get(LOGIN_COOKIE, ""))
+        pending_login = self._decode_login_cookie(request.cookies.get(_format_cookie_name(state), ""))
         if not secrets.compare_digest(state.encode(), str(pending_login["state"]).encode()):
-            raise Unauthenticated("this login was not begun here", hint="open /login")
+            raise Unauthenticated("this login was not begun here")
         return pending_login
 
     async def _exchange_code_for_verified_claims(
@@ -160,28 +172,25 @@ class Login:
                 hint="set identity.oidc.scopes to the scopes that this client has there",
             )
         if error or not code:
-            raise Unauthenticated(
-                "the identity provider did not sign you in", hint="open /login to try again"
-            )
+            raise Unauthenticated("the identity provider did not sign you in")
         verifier = str(pending_login["verifier"])
         id_token = await run_in_threadpool(
             self._server.exchange_code_for_id_token, code, verifier, self._redirect_uri
         )
         claims = await run_in_threadpool(self._issuer.verify_token, id_token)
         if claims.raw.get("nonce") != pending_login["nonce"]:
-            raise Unauthenticated("the identity provider answered another login", hint="open /login")
+            raise Unauthenticated("the identity provider answered another login")
         return claims
 
-    def _encode_login_cookie(self, login_state: dict[str, str]) -> str:
+    def _set_login_cookie(self, response: Response, login_state: dict[str, str]) -> None:
         from joserfc import jwt
         from joserfc.jwk import OctKey
 
         expires_at = int((self._clock.now() + LOGIN_COOKIE_LIFETIME).timestamp())
-        return jwt.encode(
-            {"alg": "HS256"},
-            {**login_state, "aud": LOGIN_COOKIE, "exp": expires_at},
-            OctKey.import_key(self._key),
-        )
+        claims = {**login_state, "aud": LOGIN_COOKIE, "exp": expires_at}
+        cookie = jwt.encode({"alg": "HS256"}, claims, OctKey.import_key(self._key))
+        name = _format_cookie_name(login_state["state"])
+        self._set_cookie(response, name, cookie, LOGIN_COOKIE_LIFETIME, path="/login")
 
     def _decode_login_cookie(self, cookie: str) -> dict[str, Any]:
         from joserfc import jwt
@@ -196,9 +205,7 @@ class Login:
                 exp={"essential": True},
             ).validate(decoded_token.claims)
         except (JoseError, ValueError, TypeError):
-            raise Unauthenticated(
-                "this login was not begun here, or too long ago", hint="open /login"
-            ) from None
+            raise Unauthenticated("this login was not begun here, or too long ago") from None
         return dict(decoded_token.claims)
 
     def _set_cookie(
@@ -213,6 +220,10 @@ class Login:
             httponly=True,
             samesite="lax",
         )
+
+
+def _format_cookie_name(state: str) -> str:
+    return f"{LOGIN_COOKIE}_{hashlib.sha256(state.encode()).hexdigest()[:12]}"
 
 
 def sanitize_return_path(return_path: str) -> str:

@@ -48,6 +48,7 @@ from interlock.surfaces.serve_settings import ServeSettings
 
 SESSION_KEY_FILENAME = "session.key"
 _NOT_FOUND_HINT = "changes are at /changes, the API at /api/v1 (`interlock manual reference/json`)"
+_API_HINT = "see `interlock manual reference/json`"
 AuditWriter = Callable[[str, Mapping[str, JsonValue]], object]
 
 
@@ -260,20 +261,25 @@ async def _handle_validation_error(request: Request, error: Exception) -> JSONRe
     first_error = error.errors()[0]
     field_path = ".".join(str(part) for part in first_error["loc"][1:])
     is_json_or_get = "json" in request.headers.get("content-type", "") or request.method == "GET"
-    hint = (
-        "see `interlock manual reference/json`"
-        if is_json_or_get
-        else "send JSON, with the header content-type: application/json"
-    )
-    return JSONResponse({"error": f"{field_path or 'body'}: {first_error['msg']}", "hint": hint}, 400)
+    hint = _API_HINT if is_json_or_get else "send JSON, with the header content-type: application/json"
+    message = f"{field_path or 'body'}: {first_error['msg']}"
+    return JSONResponse({"error": message, "hint": _choose_hint(request, hint)}, 400)
 
 
 async def _handle_http_exception(request: Request, error: Exception) -> JSONResponse:
     assert isinstance(error, HTTPException)
     if error.status_code == 404:
-        error_body = {"error": f"there is nothing at {request.url.path}", "hint": _NOT_FOUND_HINT}
+        error_body = {
+            "error": f"there is nothing at {request.url.path}",
+            "hint": _choose_hint(request, _NOT_FOUND_HINT),
+        }
         if request.url.path.startswith("/login"):
             error_body["hint"] = "nobody signs in here: no identity provider is configured (identity.oidc)"
         return JSONResponse(error_body, 404)
-    hint = "see `interlock manual reference/json`"
-    return JSONResponse({"error": str(error.detail), "hint": hint}, error.status_code, error.headers)
+    error_body = {"error": str(error.detail), "hint": _choose_hint(request, _API_HINT)}
+    return JSONResponse(error_body, error.status_code, error.headers)
+
+
+def _choose_hint(request: Request, hint_for_programs: str) -> str:
+    is_browser = "text/html" in request.headers.get("accept", "")
+    return "this address does not work by itself; use a link below" if is_browser else hint_for_programs

@@ -14,7 +14,7 @@ from interlock.agent.intake.note_request import NoteRequest
 from interlock.agent.team.notes.confirmation import confirm_note
 from interlock.agent.team.notes.model import MAX_TEXT_LENGTH, Note
 from interlock.agent.team.notes.reader import NoteReader
-from interlock.core.errors import InterlockError, PolicyDenied
+from interlock.core.errors import PolicyDenied
 from interlock.core.store.conversations import generate_conversation_id
 from interlock.surfaces.auth.authn import Caller
 from interlock.surfaces.http.pages.chat.context import ChatContext
@@ -68,14 +68,9 @@ class NoteRoutes:
         if form.get("action") == "delete":
             note_request = NoteRequest("delete", note_id=note_id)
         title = f"{note_request.verb.capitalize()} a note"
-        try:
-            caller = await self._context.authenticate_caller(request)
-            question = Question(
-                title, caller.principal, generate_conversation_id(), note_request=note_request
-            )
-            return await self._context.stream_answer_page(caller, question, title)
-        except InterlockError as error:
-            return self._context.build_error_response(error, request)
+        caller = await self._context.authenticate_caller(request)
+        question = Question(title, caller.principal, generate_conversation_id(), note_request=note_request)
+        return await self._context.stream_answer_page(caller, question, title)
 
     async def confirm_proposal(self, request: Request, name: str, number: int) -> Response:
         form = await read_form(request)

@@ -27,9 +27,7 @@ from interlock.surfaces.error_responses import (
     build_error_body,
     build_retry_after_header,
 )
-from interlock.surfaces.http.pages.navigation import Site
-from interlock.surfaces.http.pages.responses import build_html_response, render_error_page
-from interlock.surfaces.http.pages.style import STATIC_PAGE_HEADERS
+from interlock.surfaces.http.pages.responses import read_form
 
 # The caller is not authenticated yet. The server's own error names its address, so that error goes only to
 # the log.
@@ -58,18 +56,12 @@ class OutageGate:
             ):
                 await run_in_threadpool(self._store.ping)
         except StoreFailed as error:
-            request, headers = Request(scope), build_retry_after_header(_DATABASE_UNAVAILABLE_ERROR)
+            request = Request(scope, receive)
             attach_error_to_request(request, error)
-            if "text/html" in request.headers.get("accept", ""):
-                response = build_html_response(
-                    render_error_page(
-                        _DATABASE_UNAVAILABLE_ERROR.message, _DATABASE_UNAVAILABLE_ERROR.hint, site=Site()
-                    ),
-                    503,
-                    STATIC_PAGE_HEADERS | headers,
-                )
-            else:
-                response = JSONResponse(build_error_body(_DATABASE_UNAVAILABLE_ERROR), 503, headers)
-            await response(scope, receive, send)
+            await read_form(request)
+            headers = build_retry_after_header(_DATABASE_UNAVAILABLE_ERROR)
+            await JSONResponse(build_error_body(_DATABASE_UNAVAILABLE_ERROR), 503, headers)(
+                scope, receive, send
+            )
         else:
             await self._app(scope, receive, send)

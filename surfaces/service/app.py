@@ -61,6 +61,7 @@ from interlock.surfaces.http.pages.chat.context import ChatContext
 from interlock.surfaces.http.pages.chat.incident_routes import IncidentPages
 from interlock.surfaces.http.pages.chat.offers import OfferRoutes
 from interlock.surfaces.http.pages.chat.routes import ChatPages
+from interlock.surfaces.http.pages.errors import ErrorPages
 from interlock.surfaces.http.pages.navigation import DEMO_SITE, build_site_with_replay_label
 from interlock.surfaces.http.pages.routes import ChangePages
 from interlock.surfaces.http.pages.service.routes import ServicePages
@@ -221,10 +222,10 @@ def create_app(
         register=register,
     )
     slack = _mount_slack_if_configured(app, runtime, queue)
-    asgi_app = RequestLog(
-        wrap_in_security_middleware(OutageGate(app, store), settings, FILE_BODY_LIMIT), metrics
+    guarded_app = wrap_in_security_middleware(OutageGate(app, store), settings, FILE_BODY_LIMIT)
+    return HttpService(
+        app, RequestLog(ErrorPages(guarded_app, auth, chat.site), metrics), authenticator, background, queue
     )
-    return HttpService(app, asgi_app, authenticator, background, queue)
 
 
 def _stop_background_work(

@@ -14,6 +14,7 @@ from functools import partial
 from pathlib import Path
 
 from fastapi import FastAPI
+from fastapi.responses import RedirectResponse
 from starlette.concurrency import run_in_threadpool
 
 from interlock import __version__
@@ -42,7 +43,8 @@ from interlock.surfaces.http.changes import ChangesApi
 from interlock.surfaces.http.metrics import ServiceMetrics
 from interlock.surfaces.http.outage import OutageGate
 from interlock.surfaces.http.pages.change import render_advice_link
-from interlock.surfaces.http.pages.navigation import APPROVALS_NAV_ITEMS, Site
+from interlock.surfaces.http.pages.errors import ErrorPages
+from interlock.surfaces.http.pages.navigation import APPROVALS_NAV_ITEMS, CHANGES_NAV, Site
 from interlock.surfaces.http.pages.routes import ChangePages
 from interlock.surfaces.http.pages.sign_in import SignInPages
 from interlock.surfaces.http.probes import build_probe_router
@@ -123,10 +125,12 @@ def create_approvals_app(
         load_present_state=load_present_state,
     )
     app.include_router(change_pages.build_router())
+    app.add_api_route("/", lambda: RedirectResponse(CHANGES_NAV.path, 303), include_in_schema=False)
     if auth.login_router:
         app.include_router(auth.login_router)
     app.include_router(SignInPages(auth, Site(APPROVALS_NAV_ITEMS)).build_router())
     metrics = ServiceMetrics()
     audit.observe(metrics.count_audit_event)
     app.include_router(build_probe_router(store, audit, auth.authenticator, metrics))
-    return RequestLog(wrap_in_security_middleware(OutageGate(app, store), serve_settings), metrics)
+    guarded_app = wrap_in_security_middleware(OutageGate(app, store), serve_settings)
+    return RequestLog(ErrorPages(guarded_app, auth, Site(APPROVALS_NAV_ITEMS)), metrics)

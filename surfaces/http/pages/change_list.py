@@ -12,7 +12,7 @@ from interlock.surfaces.change_json import ENABLE_CHANGES_HINT
 from interlock.surfaces.change_summary import summarize_request
 from interlock.surfaces.http.pages.change import describe_change_state
 from interlock.surfaces.http.pages.change_progress import get_state_label, render_state_pill
-from interlock.surfaces.http.pages.filters import ListFilter, render_no_match_note
+from interlock.surfaces.http.pages.filters import ListFilter
 from interlock.surfaces.http.pages.html import Html, render_tag
 from interlock.surfaces.http.pages.layout import (
     render_backticks_as_code,
@@ -65,7 +65,7 @@ def render_change_list_page(
         if halt_reason
         else None,
         list_filter.render_form(CHANGES_NAV.path, "changes", state=states) if changes else None,
-        *(sections or [render_no_match_note(len(changes), CHANGES_NAV.path)]),
+        *(sections or [list_filter.render_no_match_note(CHANGES_NAV.path, "changes")]),
         site=site,
         viewer_id=viewer_id,
         current_nav_item=CHANGES_NAV,

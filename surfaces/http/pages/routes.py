@@ -28,11 +28,10 @@ from interlock.surfaces.http.pages.change import render_change_page
 from interlock.surfaces.http.pages.change_list import render_change_list_page, render_changes_disabled_page
 from interlock.surfaces.http.pages.filters import ListFilter
 from interlock.surfaces.http.pages.forms import ChangePageView
-from interlock.surfaces.http.pages.html import Html, render_tag
+from interlock.surfaces.http.pages.html import Html
 from interlock.surfaces.http.pages.navigation import Site
 from interlock.surfaces.http.pages.responses import (
     Form,
-    build_error_page_response,
     build_html_response,
     personalize_site_navigation,
     read_form,
@@ -122,13 +121,11 @@ class ChangePages:
             )
             return build_html_response(page_html, headers=TIMES_SCRIPT_HEADERS)
 
-        return await self._respond_or_show_error(request, build_change_list_response)
+        return await run_in_threadpool(build_change_list_response)
 
     async def show_change(self, request: Request, name: str) -> Response:
         """Show the page of one change."""
-        return await self._respond_or_show_error(
-            request, lambda: self._build_change_page_response(request, name)
-        )
+        return await run_in_threadpool(lambda: self._build_change_page_response(request, name))
 
     async def submit_decision(self, request: Request, name: str) -> Response:
         """Approve or deny the proposal that the form showed."""
@@ -280,19 +277,6 @@ class ChangePages:
         require_read_scope(caller)
         return caller
 
-    async def _respond_or_show_error(
-        self, request: Request, build_response: Callable[[], Response]
-    ) -> Response:
-        """Return the response from `build_response`, or an error page if it raises an InterlockError.
-
-        A GET request from a user who is not signed in is redirected to the login, if browsers can sign in.
-        """
-        try:
-            return await run_in_threadpool(build_response)
-        except InterlockError as error:
-            back_link = render_tag("p", render_tag("a", "All changes", href="/changes"))
-            return build_error_page_response(error, request, self._auth, self._site, back_link)
-
     async def _handle_form_post(
         self, request: Request, change_id: str, apply_form: Callable[[Form, Caller], None]
     ) -> Response:
@@ -305,7 +289,7 @@ class ChangePages:
                 return self._build_change_page_response(request, change_id, error, form.get("reason", ""))
             return RedirectResponse(f"/changes/{quote(change_id)}", 303)
 
-        return await self._respond_or_show_error(request, apply_form_and_redirect)
+        return await run_in_threadpool(apply_form_and_redirect)
 
 
 def _explain_why_caller_cannot_decide(

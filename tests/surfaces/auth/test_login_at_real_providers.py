@@ -73,13 +73,13 @@ def test_a_browser_signs_in_with_the_settings_that_every_provider_needs(
 def test_scopes_of_the_settings_are_asked_for_as_they_stand(signed_in: Any) -> None:
     answer, who, provider = signed_in(GITLAB, scopes=["openid", "read_user"])
     assert (answer.status_code, who, provider.refused) == (401, "", ["openid read_user"])
-    assert "identity.oidc.scopes" in answer.json()["hint"]
+    assert "identity.oidc.scopes" in answer.text
 
 
 def test_a_wrong_secret_is_said_to_be_one(signed_in: Any) -> None:
     answer, _, provider = signed_in(KEYCLOAK, client_secret="old")
     assert answer.status_code == 401
-    assert "client_secret" in answer.json()["hint"]
+    assert "client_secret" in answer.text
     assert provider.refused == ["secret by ['client_secret_post']", "secret by ['client_secret_basic']"]
 
 
@@ -90,7 +90,7 @@ def test_at_google_an_account_of_another_domain_is_refused(signed_in: Any) -> No
     for theirs in ({"hd": "else.example"}, {"hd": None}):
         answer, who, _ = signed_in(GOOGLE, theirs, required_claims=wanted)
         assert (answer.status_code, who) == (401, "")
-        assert "hd" in answer.json()["error"]
+        assert "s hd is not" in answer.text
 
 
 @pytest.mark.system
@@ -104,5 +104,5 @@ def test_at_entra_somebody_whose_groups_were_left_out_is_told_so_and_not_taken_f
     }
     answer, who, _ = signed_in(ENTRA, overage)
     assert (answer.status_code, who) == (401, "")
-    assert "more groups" in answer.json()["error"]
+    assert "more groups" in answer.text
     assert signed_in(ENTRA, {**overage, "roles": ["Reader"]}, groups_claim="roles")[1] == "oidc:ana"

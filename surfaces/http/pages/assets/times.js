@@ -17,4 +17,17 @@ function tellTimes(within) {
   }
 }
 
+// An error page holds the text of the form that failed. It waits in this tab until that form is shown again.
+function carryTypedText() {
+  for (const box of document.querySelectorAll("textarea")) {
+    const key = `${box.dataset.for ?? box.form?.getAttribute("action")} ${box.name || box.id}`;
+    if (box.dataset.for) sessionStorage[key] = box.value;
+    else if (key in sessionStorage) {
+      box.value = sessionStorage[key];
+      delete sessionStorage[key];
+    }
+  }
+}
+
 document.addEventListener("DOMContentLoaded", () => tellTimes(document));
+document.addEventListener("DOMContentLoaded", carryTypedText);

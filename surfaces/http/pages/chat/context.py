@@ -1,7 +1,7 @@
 """Shared services of the chat pages: authentication, access to turns, the current time, and the streamed
 answer page.
 
-Guarantee: nothing is shown to an unauthenticated user. An error becomes a page that says what to do next.
+Guarantee: nothing is shown to an unauthenticated user.
 """
 
 from __future__ import annotations
@@ -32,18 +32,15 @@ from interlock.core.identity.display_names import DisplayNames
 from interlock.core.policy import AuthzRequest, authorize
 from interlock.surfaces.auth.authn import Caller, require_read_scope
 from interlock.surfaces.auth.setup import AuthSetup
-from interlock.surfaces.error_responses import get_http_status
 from interlock.surfaces.http.pages.chat.answer import TurnView
 from interlock.surfaces.http.pages.chat.conversation_page import render_progress_event, render_waiting_page
 from interlock.surfaces.http.pages.chat.live_changes import assign_changes_to_turns
 from interlock.surfaces.http.pages.chat.sharing import load_visible_shared_turns
 from interlock.surfaces.http.pages.chat.turn import render_turn_article
 from interlock.surfaces.http.pages.html import Html, render_tag
-from interlock.surfaces.http.pages.layout import STREAM_MARKER, render_error_alert, render_page
+from interlock.surfaces.http.pages.layout import STREAM_MARKER, render_error_alert
 from interlock.surfaces.http.pages.navigation import Site
 from interlock.surfaces.http.pages.responses import (
-    build_error_page_response,
-    build_html_response,
     personalize_site_navigation,
 )
 from interlock.surfaces.http.pages.style import CHAT_SCRIPT_HEADERS
@@ -88,23 +85,8 @@ class ChatContext:
     async def serve_authenticated_page(
         self, request: Request, build_response: Callable[[Caller], Response]
     ) -> Response:
-        """Authenticate the caller and run `build_response` in a thread.
-
-        Return an error page if either step raises an InterlockError.
-        """
-        try:
-            return await run_in_threadpool(build_response, await self.authenticate_caller(request))
-        except InterlockError as error:
-            return self.build_error_response(error, request)
-
-    def build_error_response(self, error: InterlockError, request: Request) -> Response:
-        """Build the page that explains an error, or the redirect to the login for a signed-out GET request."""
-        if isinstance(error, Forbidden) and request.url.path.startswith("/conversations/"):
-            return build_html_response(
-                _render_forbidden_conversation_page(error, self.site), get_http_status(error)
-            )
-        home_link = render_tag("p", render_tag("a", "Ask something", href="/"))
-        return build_error_page_response(error, request, self.auth, self.site, home_link)
+        """Authenticate the caller and run `build_response` in a thread."""
+        return await run_in_threadpool(build_response, await self.authenticate_caller(request))
 
     async def stream_answer_page(self, caller: Caller, question: Question, title: str) -> Response:
         """Stream a page that shows progress while the question is answered.
@@ -129,7 +111,8 @@ class ChatContext:
         except Forbidden:
             turns = load_visible_shared_turns(self.runtime, conversation_id, reader, MAX_TURNS)
             if not turns:
-                raise
+                hint = "only its owner can open it, because it shows what they may see; ask them to share it"
+                raise Forbidden("this is somebody else's conversation", hint=hint) from None
         if not turns:
             raise NotFound("there is no such conversation", hint="it may have passed its retention")
         return [self.build_turn_view(turn, reader) for turn in turns]
@@ -231,21 +214,3 @@ class ChatContext:
         url = f"/conversations/{quote(question.conversation)}#newest"
         refresh_tag = render_tag("meta", http_equiv="refresh", content=f"0; url={url}")
         return refresh_tag + render_tag("p", render_tag("a", "Read the answer", href=url))
-
-
-def _render_forbidden_conversation_page(error: InterlockError, site: Site) -> str:
-    """Render the page for a reader who opens a link to another user's conversation.
-
-    Conversations are private because an answer reflects its requester's permissions.
-    """
-    return render_page(
-        "This is somebody else's conversation",
-        render_tag(
-            "p",
-            "Only the person who had it can open it, because it shows what they may see. Ask them to share it, or to copy the answer for you.",
-        ),
-        render_tag("p", render_tag("a", "Ask it yourself", href="/", class_="button")),
-        render_tag("p", error.message, class_="hint"),
-        site=site,
-        viewer_id=None,
-    )

@@ -27,7 +27,6 @@ from interlock.agent.incidents.client import IncidentClient
 from interlock.agent.incidents.incident import Incident
 from interlock.agent.incidents.triage import combine_incident_alerts
 from interlock.agent.intake.model import Question
-from interlock.core.errors import InterlockError
 from interlock.core.identity import Principal
 from interlock.core.store.conversations import generate_conversation_id
 from interlock.core.text.wording import format_count, shorten_with_ellipsis
@@ -41,7 +40,7 @@ from interlock.surfaces.http.pages.chat.incident import (
     render_panel,
 )
 from interlock.surfaces.http.pages.chat.live_changes import render_live_changes
-from interlock.surfaces.http.pages.filters import ListFilter, render_no_match_note
+from interlock.surfaces.http.pages.filters import ListFilter
 from interlock.surfaces.http.pages.html import Html, render_tag
 from interlock.surfaces.http.pages.layout import render_page, render_section
 from interlock.surfaces.http.pages.navigation import INCIDENTS_NAV
@@ -107,16 +106,13 @@ class IncidentPages:
 
     async def investigate_incident(self, request: Request, id: str) -> Response:
         """Investigate an incident as the reader, in a new conversation that the reader owns."""
-        try:
-            caller = await self._context.authenticate_caller(request)
-            incident = await run_in_threadpool(self._incidents.get, caller.principal, id)
-            conversation_id, alert = generate_conversation_id(), combine_incident_alerts(incident)
-            question = Question(
-                "", caller.principal, conversation_id, alert=alert, fed_by=(caller.identity.alias,)
-            )
-            return await self._context.stream_answer_page(caller, question, incident.title)
-        except InterlockError as error:
-            return self._context.build_error_response(error, request)
+        caller = await self._context.authenticate_caller(request)
+        incident = await run_in_threadpool(self._incidents.get, caller.principal, id)
+        conversation_id, alert = generate_conversation_id(), combine_incident_alerts(incident)
+        question = Question(
+            "", caller.principal, conversation_id, alert=alert, fed_by=(caller.identity.alias,)
+        )
+        return await self._context.stream_answer_page(caller, question, incident.title)
 
     def _build_page_response(
         self, caller: Caller, title: str, *sections: Html, main_class: str | None = None, follow_url: str = ""
@@ -150,7 +146,7 @@ class IncidentPages:
             )
         ]
         if not matches:
-            yield render_no_match_note(len(incidents), INCIDENTS_NAV.path)
+            yield list_filter.render_no_match_note(INCIDENTS_NAV.path, "incidents")
             return
         firing = [incident for incident in matches if incident.state == "firing"]
         if firing or not list_filter.is_active:

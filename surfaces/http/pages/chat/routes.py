@@ -19,7 +19,7 @@ from interlock.agent.answers.turns import Turn
 from interlock.agent.incidents.client import IncidentClient
 from interlock.agent.intake.model import Question
 from interlock.core.clock import SystemClock
-from interlock.core.errors import BadInput, Forbidden, InterlockError, NotFound, StoreFailed
+from interlock.core.errors import BadInput, Forbidden, NotFound, StoreFailed
 from interlock.core.store.conversations import MAX_CONVERSATION_ID_LENGTH, generate_conversation_id
 from interlock.core.store.shares import get_last_shared_turn, share_conversation_up_to_turn
 from interlock.surfaces.auth.authn import Caller
@@ -81,34 +81,29 @@ class ChatPages:
 
     async def show_home_page(self, request: Request) -> Response:
         """Send the question form at once, then stream the current problems as soon as they are known."""
+        caller = await self._context.authenticate_caller(request)
+        conversation = generate_conversation_id()
+        before, after = split_at_stream_marker(
+            await run_in_threadpool(self._render_home_for_caller, caller, conversation)
+        )
+        if self._problem_cache.get_cached_problems(caller.principal):
+            return build_html_response(
+                before + self._render_problems_section(caller, conversation) + after,
+                headers=CHAT_SCRIPT_HEADERS,
+            )
+
+        async def iter_page_chunks() -> AsyncIterator[str]:
+            yield before
+            # Readers wait here, without a thread or a question slot, for a diagnosis that they may share.
+            async with self._diagnosis_turn:
+                section = await run_in_threadpool(self._render_problems_section, caller, conversation)
+            yield section + after
+
         try:
-            caller = await self._context.authenticate_caller(request)
-            conversation = generate_conversation_id()
-            before, after = split_at_stream_marker(
-                await run_in_threadpool(self._render_home_for_caller, caller, conversation)
-            )
-            if self._problem_cache.get_cached_problems(caller.principal):
-                return build_html_response(
-                    before + self._render_problems_section(caller, conversation) + after,
-                    headers=CHAT_SCRIPT_HEADERS,
-                )
-
-            async def iter_page_chunks() -> AsyncIterator[str]:
-                yield before
-                # Readers wait here, without a thread or a question slot, for a diagnosis that they may share.
-                async with self._diagnosis_turn:
-                    section = await run_in_threadpool(self._render_problems_section, caller, conversation)
-                yield section + after
-
-            try:
-                self._context.questions.enforce_per_minute_limit(caller)
-            except TooMany:
-                return build_html_response(before + after, headers=CHAT_SCRIPT_HEADERS)
-            return StreamingResponse(
-                iter_page_chunks(), media_type=HTML_MEDIA_TYPE, headers=CHAT_SCRIPT_HEADERS
-            )
-        except InterlockError as error:
-            return self._context.build_error_response(error, request)
+            self._context.questions.enforce_per_minute_limit(caller)
+        except TooMany:
+            return build_html_response(before + after, headers=CHAT_SCRIPT_HEADERS)
+        return StreamingResponse(iter_page_chunks(), media_type=HTML_MEDIA_TYPE, headers=CHAT_SCRIPT_HEADERS)
 
     async def send_attachments_script(self) -> Response:
         return Response(ATTACHMENTS_SCRIPT, media_type="text/javascript")
@@ -116,18 +111,15 @@ class ChatPages:
     async def answer_question(self, request: Request) -> Response:
         """Answer the question in the submitted form, and stream the progress."""
         form = await read_form(request)
-        try:
-            caller = await self._context.authenticate_caller(request)
-            conversation_id = form.get("conversation") or generate_conversation_id()
-            if len(conversation_id) > MAX_CONVERSATION_ID_LENGTH:
-                raise BadInput(f"a conversation's id has at most {MAX_CONVERSATION_ID_LENGTH} characters")
-            text, cluster = form.get("question", ""), form.get("cluster", "")
-            question = Question(
-                text, caller.principal, conversation_id, cluster=cluster, fed_by=(caller.identity.alias,)
-            )
-            return await self._context.stream_answer_page(caller, question, question.text)
-        except InterlockError as error:
-            return self._context.build_error_response(error, request)
+        caller = await self._context.authenticate_caller(request)
+        conversation_id = form.get("conversation") or generate_conversation_id()
+        if len(conversation_id) > MAX_CONVERSATION_ID_LENGTH:
+            raise BadInput(f"a conversation's id has at most {MAX_CONVERSATION_ID_LENGTH} characters")
+        text, cluster = form.get("question", ""), form.get("cluster", "")
+        question = Question(
+            text, caller.principal, conversation_id, cluster=cluster, fed_by=(caller.identity.alias,)
+        )
+        return await self._context.stream_answer_page(caller, question, question.text)
 
     async def show_conversation(self, request: Request, name: str) -> Response:
         """Show a conversation that the reader owns or that its owner has shared. A triage leads to its incident."""

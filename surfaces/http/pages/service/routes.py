@@ -26,7 +26,7 @@ from interlock.core.text.wording import format_count
 from interlock.surfaces.auth.authn import Caller
 from interlock.surfaces.health import collect_health_findings
 from interlock.surfaces.http.pages.chat.context import HTML_MEDIA_TYPE, ChatContext
-from interlock.surfaces.http.pages.filters import ListFilter, render_no_match_note
+from interlock.surfaces.http.pages.filters import ListFilter
 from interlock.surfaces.http.pages.html import EMPTY_HTML, Html, render_tag
 from interlock.surfaces.http.pages.layout import (
     STREAM_MARKER,
@@ -104,26 +104,23 @@ class ServicePages:
         With `operator_only`, only operators of the service may see the page.
         """
         context = self._context
-        try:
-            caller = await context.authenticate_caller(request)
-            if operator_only:
-                await run_in_threadpool(self._require_operator, caller, nav_entry)
-            loading_note = render_tag("p", "Looking…", class_="looking soft", role="status")
-            frame = render_page(
-                nav_entry.name,
-                loading_note,
-                STREAM_MARKER,
-                site=await run_in_threadpool(context.build_site_for_caller, caller),
-                viewer_id=caller.principal.id,
-                current_nav_item=nav_entry,
-                include_time_script=True,
-            )
-            chunks = _iter_page_chunks(frame, lambda: render_content(caller))
-            return await context.questions.build_streaming_response(
-                caller, chunks, media_type=HTML_MEDIA_TYPE, headers=TIMES_SCRIPT_HEADERS
-            )
-        except InterlockError as error:
-            return context.build_error_response(error, request)
+        caller = await context.authenticate_caller(request)
+        if operator_only:
+            await run_in_threadpool(self._require_operator, caller, nav_entry)
+        loading_note = render_tag("p", "Looking…", class_="looking soft", role="status")
+        frame = render_page(
+            nav_entry.name,
+            loading_note,
+            STREAM_MARKER,
+            site=await run_in_threadpool(context.build_site_for_caller, caller),
+            viewer_id=caller.principal.id,
+            current_nav_item=nav_entry,
+            include_time_script=True,
+        )
+        chunks = _iter_page_chunks(frame, lambda: render_content(caller))
+        return await context.questions.build_streaming_response(
+            caller, chunks, media_type=HTML_MEDIA_TYPE, headers=TIMES_SCRIPT_HEADERS
+        )
 
     def _require_operator(self, caller: Caller, nav_entry: NavigationItem) -> None:
         if not self._context.auth.roles.is_operator(caller):
@@ -187,7 +184,7 @@ class ServicePages:
             + (
                 render_audit_records(records, names, SystemClock().now(), reader)
                 if records or not list_filter.is_active
-                else render_no_match_note(len(records), AUDIT_NAV.path)
+                else list_filter.render_no_match_note(AUDIT_NAV.path, "records", names.format_name)
             )
             + render_tag("p", export_hint, class_="soft")
         )

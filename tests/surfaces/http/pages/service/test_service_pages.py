@@ -39,7 +39,7 @@ def test_the_record_says_who_looked_and_asked_and_is_verified_by_keyboard(
 def test_the_audit_log_is_filtered_by_day_and_person(visit, conversation):
     tab = visit("/audit?from=2020-01-01&person=local:tester&q=why+checkout")
     assert tab.script(f"!!document.querySelector('a[href=\"{conversation}\"]')")
-    assert "Nothing matches" in visit("/audit?to=2020-01-01").text()
+    assert "No records match to 2020-01-01" in visit("/audit?to=2020-01-01").text()
     assert "write it as" in visit("/audit?to=yesterday").text()
 
 
