@@ -57,7 +57,7 @@ def test_the_policy_of_the_page_allows_its_own_style_forms_and_times_and_nothing
         scripts = re.findall("<script>(.*?)</script>", answer.text, re.S)
         digests = [base64.b64encode(hashlib.sha256(each.encode()).digest()).decode() for each in scripts]
         assert rules.pop("script-src", "") == " ".join(f"'sha256-{each}'" for each in digests)
-        assert len(scripts) == (answer.status_code == 200), "an error tells no time"
+        assert len(scripts) == 1
         assert not re.search(r"fetch|submit|XMLHttp|location|import", "".join(scripts)), "it only tells times"
         assert rules == {
             "default-src": "'none'",
