@@ -13,7 +13,7 @@ def describe_evidence_source(evidence: Shown) -> str:
     if pod := evidence.args.get("pod"):
         return f"log of {pod}"
     if not evidence.locators:
-        return evidence.tool.replace("_", " ")
+        return "dry run of the fix" if evidence.tool == "offer_fix" else evidence.tool.replace("_", " ")
     first_locator, *other_locators = evidence.locators
     return _describe_locator(first_locator) + (f" and {len(other_locators)} more" if other_locators else "")
 

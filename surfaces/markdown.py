@@ -19,6 +19,7 @@ from interlock.core.text.invisible_chars import escape_invisible_chars
 if TYPE_CHECKING:
     from markdown_it import MarkdownIt
     from markdown_it.rules_block import StateBlock
+    from markdown_it.rules_inline import StateInline
     from markdown_it.tree import SyntaxTreeNode
 
 _UNCLOSED_CITATION_PATTERN = re.compile(r"\[[E\d, ]*$")
@@ -50,6 +51,7 @@ class Paragraph:
 
 
 Element = Paragraph | Code | Table
+_LITERAL_MARK_PATTERN = re.compile(r"__++|(?<=/)\*(?!\*)|\*(?=/|\.\w)|(?<=\w)\*(?=\w)")
 
 
 @cache
@@ -60,7 +62,17 @@ def get_markdown_parser() -> MarkdownIt:
     # A line such as `[ERROR]: timeout` would vanish as the definition of a link.
     parser = MarkdownIt("commonmark", {"html": False}).enable("table").disable("reference")
     parser.block.ruler.at("table", _parse_whole_table, {"alt": ["paragraph"]})
+    parser.inline.ruler.before("emphasis", "literal_mark", _parse_literal_mark)
     return parser
+
+
+def _parse_literal_mark(state: StateInline, is_trial: bool) -> bool:
+    """Keep the marks in `__init__.py` and `/var/*/x/*.log`, which CommonMark would take for emphasis."""
+    mark = _LITERAL_MARK_PATTERN.match(state.src, state.pos, state.posMax)
+    if mark:
+        state.pending += "" if is_trial else mark[0]
+        state.pos = mark.end()
+    return bool(mark)
 
 
 def _parse_whole_table(state: StateBlock, start_line: int, end_line: int, is_trial: bool) -> bool:

@@ -91,10 +91,10 @@ def build_calm_reply(diagnosis: Diagnosis, scope: str, focus: CitedObject | None
         statements = (
             Statement(f"No check finds a fault in {scope}.", diagnosis.claims.get("context", ())[:3]),
         )
+    caveat = wording.repeat_fact(diagnosis.caveat)
     return Reply(
         drop_none_statements(
-            *statements,
-            wording.repeat_fact(diagnosis.caveat),
+            *((caveat, *statements) if diagnosis.state == "unknown" else (*statements, caveat)),
             *map(wording.describe_resolved_problem, diagnosis.recovered[:1]),
             None if focus or diagnosis.state == "unknown" else wording.repeat_fact(diagnosis.coverage),
         ),

@@ -84,8 +84,9 @@ def _report_calm_scope(
         for name, diagnosis in ranked
     ]
     statements = drop_none_statements(
+        *(wording.repeat_fact(entry.caveat) for entry in workload_diagnoses if entry.state == "unknown"),
         *(reply.statements[0] for reply in replies),
-        *(wording.repeat_fact(diagnosis.caveat) for diagnosis in workload_diagnoses),
+        *(wording.repeat_fact(entry.caveat) for entry in workload_diagnoses if entry.state != "unknown"),
         *(
             wording.describe_resolved_problem(cited)
             for entry in workload_diagnoses

@@ -188,7 +188,9 @@ class RestoreVersion(Action[RestoreVersionArgs]):
             "the approvals cannot check the history that this content comes from: decide by the changes shown"
         ]
         if args.kind == "ConfigMap":
-            warnings.append("a container reads environment variables only when it starts")
+            warnings.append(
+                "a container that reads this as environment variables sees the change only after a restart"
+            )
         if args.kind in WORKLOAD_RESOURCES:
             warnings += build_unreplaced_pod_warnings(observed.object)
         return tuple(warnings)

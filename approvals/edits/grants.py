@@ -46,7 +46,9 @@ def require_granted_kind(verb: EditVerb, args: EditArgs, context: ActionContext)
         raise PolicyDenied(
             f"{verb} of {args.resource} is not enabled",
             rule="edit-kinds",
-            hint=f"approvals.edits.kinds enables it for: {', '.join(granted_kinds) or 'nothing; see `interlock init --edits`'}",
+            hint=f"approvals.edits.kinds enables it for: {', '.join(granted_kinds)}"
+            if granted_kinds
+            else "`interlock init --edits` enables it in approvals.edits.kinds",
         )
     if args.namespace in context.edits.protected_namespaces:
         raise PolicyDenied(

@@ -20,7 +20,7 @@ class SymptomProbe(StrictModel):
     namespace: str = Field(default="", description="logs: the workload's namespace")
     workload: str = Field(default="", description="logs: the workload nearest to the users")
     lines: str = Field(
-        default="", description="logs: RE2 for the raw lines to count. Alone, it gives lines a minute"
+        default="", description="logs: RE2 for the raw lines to count. Alone, it counts successes a minute"
     )
     among: str = Field(
         default="", description="logs: RE2 for all attempts, good and bad. It gives a share, 0 to 1"

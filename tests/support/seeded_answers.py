@@ -23,6 +23,7 @@ PHRASES = (
     "数据库连接在{hour}点失败",
     "الخدمة متوقفة 🔥",
     "Next: the replicas",
+    "in __init__.py and /var/*/x/*.log",
 )
 LAYOUTS = (
     ("It began {0}, and {1}.", "It began {0}, and {1}."),

@@ -6,7 +6,8 @@ import re
 
 CHART_PROMPT = """
 If a curve that you read makes your point, end with a line `Chart: E3` (in English), or `Chart: E3 NAME` for one of its \
-series or workloads. No other is drawn. Never retype SQL rows: end with `Table: E3`, `Chart: E3` or `CSV: E3`.
+series or workloads. No other is drawn. Retype at most 20 SQL rows. For more, or for a file, select only the columns that a reader needs, and \
+end with `Table: E3`, `Chart: E3` or `CSV: E3`.
 """
 _DISPLAY_LINE_PATTERN = re.compile(
     r"(?m)^[*`]{0,2}(Chart|Table|CSV):\*{0,2} \[?(E\d{1,4})\b\]?(.{0,120})$\n?"

@@ -185,7 +185,6 @@ class OfferFix(TypedTool[FixArgs, FixReport]):
         )
         lines = [
             f"The fix passed. The button will request: {label}",
-            report.risk and f"risk: {report.risk}",
             report.approvals,
             *report.differences,
             *(f"warning: {warning}" for warning in report.warnings),

@@ -85,7 +85,8 @@ def build_offers_for_reply(
             offer = _build_offer(candidate, evidence, tool_runner, git_ownership)
         except InterlockError as error:
             if requested_candidates or candidate.command in reply.suggested_actions:
-                refusals.append("; ".join(filter(None, (f"not offered: {error.message}", error.hint))))
+                lead = "not offered" if requested_candidates else "This command has no button"
+                refusals.append("; ".join(filter(None, (f"{lead}: {error.message}", error.hint))))
         else:
             if not offer.subjects:
                 offer = _add_measured_symptom(offer, candidate, reply, evidence, tool_runner)

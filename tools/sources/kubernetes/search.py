@@ -194,7 +194,9 @@ class KubernetesSearch(TypedTool[ClusterSearchArgs, ClusterSearchReport]):
             kind="report",
             subject="",
             data=ClusterSearchReport(about=description, count=len(top_matches), texts=statements),
-            locators=(QueryLocator(system="kubernetes", query=f"search {description}{namespace_suffix}"),),
+            locators=(
+                QueryLocator(system="kubernetes", query=f"search {description}".strip() + namespace_suffix),
+            ),
             limits=tuple(dict.fromkeys(collector.limits)),
             summary=f"{len(top_matches)} of {len(texts)} statements",
             says_none_found=not top_matches,

@@ -99,6 +99,27 @@ def test_a_caller_whose_errors_name_the_workload_prevents_the_all_clear(diagnose
     assert ("till" in diagnosis.data["brief"]) == (peer == "web")
 
 
+def test_a_failing_caller_in_another_namespace_prevents_the_all_clear(diagnose, tmp_path):
+    cluster, url = add_database(build_shop()), "http://web.shop.svc:80"
+    cluster.workload("till", "front", 1, container={"env": [{"name": "WEB_URL", "value": url}]})
+    cluster.log("front", pod_name("till"), *repeat_line(f"ERROR GET {url}/cart: i/o timeout"))
+    diagnosis = diagnose(cluster.write(tmp_path / "shop"), **QUESTIONS[1])
+    assert diagnosis.verdict["state"] == "unknown"
+    assert diagnosis.data["brief"].startswith("Its caller Deployment front/till")
+
+
+@pytest.mark.parametrize("question", QUESTIONS)
+@pytest.mark.parametrize(("variable", "is_dependency"), [("DB_HOST", True), ("NO_PROXY", False)])
+def test_an_alias_leads_to_its_service(diagnose, tmp_path, question, variable, is_dependency):
+    cluster = SmallCluster().node("node-a")
+    cluster.workload("web", "shop", 3, container={"env": [{"name": variable, "value": "db.shop.svc"}]})
+    spec = {"type": "ExternalName", "externalName": DATABASE_HOST}
+    cluster.add("Service", "services", "db", "shop", {"spec": spec})
+    cluster.log("shop", pod_name("web"), *repeat_line("INFO tick"))
+    diagnosis = diagnose(add_database(cluster, **crashing()).write(tmp_path / "shop"), **question)
+    assert (diagnosis.verdict["state"] != "healthy") == is_dependency
+
+
 @pytest.mark.parametrize(
     ("failure", "success"),
     [

@@ -33,7 +33,7 @@ def draw_report(rng):
         return [row for size in sizes for row in add_total(draw_group(depth - 1, size), is_above)]
 
     depth = rng.randint(0, 2)
-    rows = draw_group(depth, 2)
+    rows = draw_group(depth, 3)
     return add_total(rows, rng.random() < 0.5) if rng.random() < 0.7 else rows
 
 
@@ -55,6 +55,9 @@ def test_exactly_the_totals_of_a_report_are_left_out():
         ("a,120\nTotal,120", 1, 120, "left out"),
         ("a,120\nb,35\nTotal,40", 3, 195, "despite their label"),
         ("a,120\nTotal Energies,120", 2, 240, "despite their label"),
+        ("a,10\nb,20\nTotal Energies,30", 3, 60, "despite their label"),
+        ("a,4\nb,5\nc,1\nTotal Wine,10\nd,108", 5, 128, "despite their label"),
+        ("a,4\nb,5\nc,2\nTotal cost,11", 3, 11, "left out"),
         ("a,120\nb,35\nSumme,155", 3, 310, "a sum counts again: row 3 (155)"),
     ],
 )

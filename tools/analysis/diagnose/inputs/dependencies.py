@@ -183,7 +183,7 @@ def iter_hosts_in_log_line(context: Observations, text: str, caller: ObjectRef) 
 
 def iter_hosts_in_setting(setting: Setting) -> Iterator[tuple[str, str]]:
     """Yield the hosts and ports that a setting's value names."""
-    text = setting.text[:_MAX_SETTING_LENGTH]
+    text = "" if setting.key.lower() == "no_proxy" else setting.text[:_MAX_SETTING_LENGTH]
     if _HOST_KEY_PATTERN.search(setting.key) and _HOST_PATTERN.fullmatch(text):
         yield text, ""
     yield from iter_hosts_in_text(text)

@@ -10,7 +10,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 from datetime import timedelta
 
-from interlock.core.clusters.objects import KubeObject, ObjectRef
+from interlock.core.clusters.objects import KubeObject, ObjectRef, build_ref
 from interlock.core.clusters.pod_status import has_pod_ended
 from interlock.core.formats.json_view import JsonView
 from interlock.tools.analysis.diagnose.inputs.container_logs import read_container_log
@@ -36,20 +36,21 @@ class ConfiguredService:
     origin: str
     fault: str = ""
     pods: tuple[KubeObject, ...] = ()
+    external_name: str = ""
 
 
 def iter_configured_services(context: DiagnosisContext) -> Iterator[ConfiguredService]:
     """Yield the Services that the workloads in question reach, also through other Services."""
-    pending: list[tuple[ObjectRef, JsonView]] = [
-        (ref, workload)
+    pending = [
+        (ref, _iter_configured_hosts(context, ref, workload))
         for ref, workload in context.workloads.items()
         if context.is_in_question(ref) and (context.targets or _is_running(context, ref))
     ]
     seen_services: set[ObjectRef] = set()
     namespaces = set(context.scope.namespaces)
     while pending:
-        caller, manifest = pending.pop(0)
-        for host, location in _iter_configured_hosts(context, caller, manifest):
+        caller, hosts = pending.pop(0)
+        for host, location in hosts:
             ref = ObjectRef("Service", *parse_service_host(host, caller.namespace))
             if ref in seen_services:
                 continue
@@ -62,9 +63,11 @@ def iter_configured_services(context: DiagnosisContext) -> Iterator[ConfiguredSe
                 )
             elif service := _read_service(context, ref, origin, is_certain="svc" in host.split(".")[2:3]):
                 yield service
-                pending += [
-                    (ref, JsonView({"spec": {"template": dict(pod.raw)}})) for pod in service.pods[:1]
-                ]
+                for pod in service.pods[:1]:
+                    manifest = JsonView({"spec": {"template": dict(pod.raw)}})
+                    pending.append((ref, _iter_configured_hosts(context, ref, manifest)))
+                if _may_be_service(service.external_name):
+                    pending.append((ref, iter([(service.external_name, "its externalName")])))
 
 
 def _is_running(context: DiagnosisContext, workload: ObjectRef) -> bool:
@@ -76,9 +79,12 @@ def _iter_configured_hosts(
 ) -> Iterator[tuple[str, str]]:
     for setting in iter_manifest_settings(context, caller, manifest):
         for host, _ in () if is_telemetry_setting(setting.key) else iter_hosts_in_setting(setting):
-            labels = host.split(".")
-            if len(labels) <= 2 or labels[2] == "svc":
+            if _may_be_service(host):
                 yield host, setting.location
+
+
+def _may_be_service(host: str) -> bool:
+    return bool(host) and host.split(".")[2:3] in ([], ["svc"])
 
 
 def _read_service(
@@ -93,7 +99,7 @@ def _read_service(
         return ConfiguredService(ref, origin, "does not exist" if is_read else "was not read")
     selector = service.get_string_map("spec", "selector").items()
     if not selector:
-        return None
+        return ConfiguredService(ref, origin, external_name=service.get_text("spec", "externalName"))
     if not context.can_read_kind("pods", ref.namespace):
         return ConfiguredService(ref, origin, "was not read")
     pods = tuple(
@@ -110,6 +116,8 @@ def find_failing_caller(context: DiagnosisContext) -> tuple[ObjectRef, list[Work
     targets = context.target_workloads
     ready_times = (pod.get_condition("Ready").get_time("lastTransitionTime") for pod in context.target_pods)
     start = max([context.now - _CALLER_WINDOW, *filter(None, ready_times)])
+    for namespace in sorted(_find_caller_namespaces(context))[:_MAX_CALLERS]:
+        context.add_namespace(namespace)
     callers = [
         ref
         for ref in (sorted(context.workloads.keys() - targets) if targets else ())
@@ -124,6 +132,24 @@ def find_failing_caller(context: DiagnosisContext) -> tuple[ObjectRef, list[Work
         if len(errors) >= _MIN_CALLER_ERRORS:
             return caller, errors
     return None
+
+
+def _find_caller_namespaces(context: DiagnosisContext) -> set[str]:
+    """Return the namespaces with a Deployment whose variables or arguments name a Service of the targets."""
+    addresses = {
+        (ref.namespace, ref.name)
+        for ref in context.services
+        if context.target_workloads.intersection(context.list_service_workloads(ref))
+    }
+    return {
+        workload.namespace
+        for workload in (context.list_in_all_namespaces("deployments") if addresses else ())
+        for setting in iter_manifest_settings(
+            context, build_ref(workload), workload, include_config_maps=False
+        )
+        for host, _ in iter_hosts_in_setting(setting)
+        if parse_service_host(host, workload.namespace) in addresses
+    }
 
 
 def _read_caller_lines(context: DiagnosisContext, caller: ObjectRef) -> Iterator[WorkloadLogLine]:

@@ -118,7 +118,7 @@ def build_diagnosis_result(
         problems, diagnosis_context.now, _describe_calm_state(diagnosis_context)
     )
     if verdict.caveat:
-        brief_sentences = [brief_sentences[0], verdict.caveat]
+        brief_sentences = [brief_sentences[0], verdict.caveat][:: -1 if verdict.doubts_only_neighbours else 1]
     elif verdict.state == "unknown" and not problems:
         brief_sentences = list(verdict.summary[:1])
     behaviour = diagnosis_context.behaviour

@@ -34,7 +34,9 @@ def iter_empty_cell_notes(
             query = f"SELECT count(*), count({quote_name(name)}) FROM {quote_name(table)}"
             ((row_count, value_count),) = connection.execute(query).fetchall()
             if not value_count:
-                yield f"No row that was read has a value in {name}, so comparing it proves nothing."
+                yield mark_as_advice(
+                    f"No row that was read has a value in {name}, so comparing it proves nothing."
+                )
             elif value_count < row_count and name in _PARSED_COLUMNS:
                 yield mark_as_advice(
                     f"No {name} was found in {row_count - value_count} of the {row_count} rows that were read."

@@ -67,14 +67,19 @@ def choose_conversions(connection: duckdb.DuckDBPyConnection, table: PackedTable
 
 
 def iter_column_notes(
-    connection: duckdb.DuckDBPyConnection, table: str, conversions: Mapping[str, Conversion]
+    connection: duckdb.DuckDBPyConnection,
+    table: str,
+    conversions: Mapping[str, Conversion],
+    *,
+    has_known_totals: bool = False,
 ) -> Iterator[str]:
     for name, conversion in conversions.items():
         if conversion.doubt:
             yield f"{name} {conversion.doubt}"
     other_types = (TEXT, TIME, FLAG, JSON)
     number_columns = [name for name, conversion in conversions.items() if conversion.type not in other_types]
-    yield from iter_total_notes(connection, table, number_columns)
+    if not has_known_totals:
+        yield from iter_total_notes(connection, table, number_columns)
 
 
 class _ColumnProbe:

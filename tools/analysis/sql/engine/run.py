@@ -120,7 +120,9 @@ def run_query(query: str, now: str, asked_numbers: list[float]) -> EngineAnswer:
             read_conversions = {
                 column: conversions[name][column] for column in types if column in conversions[name]
             }
-            notes[:0] = iter_column_notes(connection, name, read_conversions)
+            notes[:0] = iter_column_notes(
+                connection, name, read_conversions, has_known_totals=bool(totals.get(name))
+            )
         notes[:0] = total_notes
         tracer = ConstantTracer(schemas.values(), asked_numbers)
         constants = tracer.trace_columns(tree["statements"][0]["node"], column_names)

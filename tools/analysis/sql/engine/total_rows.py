@@ -21,6 +21,7 @@ from interlock.tools.analysis.sql.messages import FLAG, JSON, TEXT, TIME
 _LABEL_PATTERN = re.compile(r"(?i)\b(?:sub|grand)?totals?\b")
 _MAX_LABEL_CHARS, _MAX_NAMED_ROWS, _MAX_EARLIER_TOTALS = 80, 8, 100
 _ROUNDING_SHARE = 0.001
+_MIN_PARTS = 3
 _Numbers = Sequence[float]
 
 
@@ -53,7 +54,7 @@ def find_total_rows(
         notes.append(add_advice(fact, "To keep them, name the number columns in file's option `text :=`."))
     if other_indexes := labels.keys() - totals:
         notes.append(
-            f"These rows count despite their label, as they add up no other rows: {name_rows(other_indexes)}."
+            f"These rows count despite their label, as they do not clearly add up others: {name_rows(other_indexes)}."
         )
     return totals, notes
 
@@ -74,10 +75,15 @@ def _select_totals(rows: Sequence[_Numbers], labels: Mapping[int, str]) -> set[i
     part_counts = max(
         (_count_parts_of_totals(rows, order, labels) for order in orders if rows), key=len, default={}
     )
-    if any(count > 1 for count in part_counts.values()):
+    if len(part_counts) > 1 and max(part_counts.values()) > 1:
         return set(part_counts)
-    # Two neighbours are often equal, so here the label must say nothing else.
-    return {index for index in part_counts if _LABEL_PATTERN.fullmatch(labels[index].strip(" :"))}
+    # One sum can match by chance. So its label says nothing else, or it adds up a whole table of some length.
+    return {
+        index
+        for index, count in part_counts.items()
+        if _LABEL_PATTERN.fullmatch(labels[index].partition("(")[0].strip(" :"))
+        or _MIN_PARTS <= count == len(rows) - 1
+    }
 
 
 def _count_parts_of_totals(

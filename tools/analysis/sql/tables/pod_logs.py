@@ -12,6 +12,7 @@ from interlock.core.clusters.reader import is_log_cut
 from interlock.core.errors import BadInput, InterlockError, NotServed, UnknownName
 from interlock.core.evidence.gaps import report_gap
 from interlock.core.text.wording import format_count, format_name_list, parse_time_or_none
+from interlock.tools.analysis.sql.advice import mark_as_advice
 from interlock.tools.analysis.sql.batches import RowWriter
 from interlock.tools.analysis.sql.messages import Scan
 from interlock.tools.analysis.sql.tables.cluster import ClusterScope, read_clusters
@@ -116,7 +117,11 @@ def _describe_limits(containers: Sequence[Container], scan: Scan) -> list[str]:
         notes.append(f"These lines are from several namespaces: {format_name_list(namespaces, 8)}.")
     start = scan.start
     if start and any((container.pod.created_at or start) > start for container in containers):
-        notes.append("Some pods are younger than the window. The lines of pods that they replaced are gone.")
+        notes.append(
+            mark_as_advice(
+                "Some pods are younger than the window. The lines of pods that they replaced are gone."
+            )
+        )
     for container in containers:
         previous_start = container.status.get_time("lastState", "terminated", "startedAt")
         has_lost_runs = (container.status.get_int("restartCount") or 0) > (container.state_name != "waiting")
