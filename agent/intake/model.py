@@ -133,6 +133,7 @@ class StoredQuestion(StrictModel):
     channel: str = Field(default="", exclude_if=lambda channel: not channel)
     is_for_members: bool = Field(default=False, exclude_if=lambda flag: not flag)
     """Whether the answer's call records restrict it to the members of `channel`."""
+    file_names: list[str] = Field(default_factory=list, exclude_if=lambda names: not names)
     reason_calls: list[CallRecord] = Field(default_factory=list, exclude_if=lambda calls: not calls)
     """All that the model had read when it offered a change. The change's reason gets their readers."""
 

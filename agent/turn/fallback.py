@@ -108,6 +108,8 @@ class FixedReport:
             reply, subject = build_report(message, reader, self.reads.evidence)
             scope = f" on {subject.describe_scope()}" if message.has_cluster else ""
             hint = "" if has_model else _CONNECTION_HINT
+            if any(quote.upload and quote.origin == "question" for quote in self.inquiry.question.quotes):
+                hint = f" Counting or searching in a file needs a language model.{hint}"
             self.remarks.notices.append(
                 f"No language model read your question: this is a fixed report{scope}.{hint}"
             )

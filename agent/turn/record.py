@@ -126,6 +126,7 @@ def _build_stored_question(runtime: TurnServices, inquiry: Inquiry, outcome: Out
     text = runtime.redactor.clean_text(inquiry.question.text)
     asker = inquiry.asker
     has_place = bool(asker.channel and select_place_calls(inquiry.question.source_calls))
+    uploads = [quote.upload for quote in inquiry.question.quotes if quote.origin == "question"]
     return StoredQuestion(
         text=text if text.strip() else ALERT_QUESTION,
         alert=inquiry.alert,
@@ -134,6 +135,7 @@ def _build_stored_question(runtime: TurnServices, inquiry: Inquiry, outcome: Out
         is_public=inquiry.question.is_public,
         channel=inquiry.question.channel,
         is_for_members=has_place and asker.kind == "person",
+        file_names=[runtime.redactor.clean_text(upload.name) for upload in uploads if upload],
     )
 
 

@@ -29,6 +29,7 @@ from interlock.core.principal import Principal
 from interlock.core.store import Store
 from interlock.core.store.postgres import lock_until_commit
 from interlock.core.store.tables import TURN_FIELD, outbox, thread, turn, turn_subject
+from interlock.core.store.text_search import match_all_words
 
 _NEW_TURN_LOCK_KEY = 0x7475726E
 _MAX_NUMBER_DIGITS = 10
@@ -231,28 +232,35 @@ class TurnStore(Generic[TurnT]):
         return answered_at is not None and self._clock.now() - parse_time(answered_at) <= max_age
 
     def list_recent_conversations(self, principal: Principal, *, max_conversations: int = 20) -> list[TurnT]:
-        """Return the first turn of up to `max_conversations` of the principal's conversations.
+        """Return the first turn of the principal's most recently active conversations."""
+        return [first_turn for _, first_turn in self.search_conversations(principal, limit=max_conversations)]
+
+    def search_conversations(
+        self, principal: Principal, words: Collection[str] = (), *, before: int | None = None, limit: int
+    ) -> list[tuple[int, TurnT]]:
+        """Return the number of the newest turn, and the first turn, of conversations whose questions have all words.
 
         The most recently active conversation comes first. Conversations in chat threads are excluded.
         """
-        first_turn_id, newest_turn_id = func.min(turn.c.id), func.max(turn.c.id)
-        turn_id_ranges = select(first_turn_id.label("first"), newest_turn_id.label("newest")).where(
-            turn.c.principal == principal.id,
-            turn.c.conversation.notin_(select(thread.c.conversation)),
-        )
-        recent_conversations = (
-            turn_id_ranges.group_by(turn.c.conversation)
+        newest_turn_id = func.max(turn.c.id)
+        conditions = [func.count().filter(match_all_words([word], turn.c.question)) > 0 for word in words]
+        turn_id_ranges = (
+            select(func.min(turn.c.id).label("first"), newest_turn_id.label("newest"))
+            .where(
+                turn.c.principal == principal.id, turn.c.conversation.notin_(select(thread.c.conversation))
+            )
+            .group_by(turn.c.conversation)
+            .having(*conditions, *([newest_turn_id < before] if before else []))
             .order_by(newest_turn_id.desc())
-            .limit(max_conversations)
+            .limit(limit)
             .subquery()
         )
-        query = (
-            select(turn)
-            .join(recent_conversations, turn.c.id == recent_conversations.c.first)
-            .order_by(recent_conversations.c.newest.desc())
+        query = select(turn, turn_id_ranges.c.newest).join(
+            turn_id_ranges, turn.c.id == turn_id_ranges.c.first
         )
         with self._store.read() as connection:
-            return [self._convert_row_to_turn(row) for row in connection.execute(query)]
+            rows = connection.execute(query.order_by(turn_id_ranges.c.newest.desc()))
+            return [(row.newest, self._convert_row_to_turn(row)) for row in rows]
 
     def list_recent_questions(self, principal: Principal, *, max_questions: int = 500) -> list[str]:
         """Return the stored text of the principal's most recent questions, newest first."""

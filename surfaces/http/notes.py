@@ -18,11 +18,12 @@ from interlock.core.errors import PolicyDenied
 from interlock.core.store.conversations import generate_conversation_id
 from interlock.surfaces.auth.authn import Caller
 from interlock.surfaces.http.pages.chat.context import ChatContext
+from interlock.surfaces.http.pages.filters import PAGE_SIZE, ListFilter
 from interlock.surfaces.http.pages.html import Html, render_tag
 from interlock.surfaces.http.pages.layout import render_page
+from interlock.surfaces.http.pages.navigation import NOTES_NAV
 from interlock.surfaces.http.pages.responses import build_html_response, read_form
 
-_PAGE_SIZE = 50
 _SearchWords = Annotated[str, Query(max_length=500)]
 
 
@@ -48,7 +49,7 @@ class NoteRoutes:
         return router
 
     async def list_notes(
-        self, request: Request, q: _SearchWords = "", limit: Annotated[int, Query(ge=1, le=1000)] = _PAGE_SIZE
+        self, request: Request, q: _SearchWords = "", limit: Annotated[int, Query(ge=1, le=1000)] = PAGE_SIZE
     ) -> dict[str, JsonValue]:
         """List the newest notes, or those that match `q`."""
         caller = await self._context.authenticate_caller(request)
@@ -56,9 +57,9 @@ class NoteRoutes:
         notes = await run_in_threadpool(reader.list_notes, q, limit + 1)
         return {"notes": [note.to_json() for note in notes[:limit]], "has_more": len(notes) > limit}
 
-    async def show_notes(self, request: Request, q: _SearchWords = "") -> Response:
+    async def show_notes(self, request: Request) -> Response:
         return await self._context.serve_authenticated_page(
-            request, lambda caller: self._render_notes(caller, q)
+            request, lambda caller: self._render_notes(caller, ListFilter(request.query_params))
         )
 
     async def propose_change(self, request: Request, note_id: str) -> Response:
@@ -86,34 +87,31 @@ class NoteRoutes:
 
         return await self._context.serve_authenticated_page(request, confirm_and_redirect)
 
-    def _render_notes(self, caller: Caller, query: str) -> Response:
+    def _render_notes(self, caller: Caller, list_filter: ListFilter) -> Response:
         reader = NoteReader(self._context.runtime, caller.principal)
-        notes = reader.list_notes(query, _PAGE_SIZE + 1)
+        # A search is ordered by rank, so a page begins at a position.
+        start = list_filter.before_number or 0
+        notes = reader.list_notes(list_filter.text, start + PAGE_SIZE + 1)[start:]
+        notes, page_links = list_filter.take_page(NOTES_NAV.path, notes, lambda _: start + PAGE_SIZE)
         names = self._context.auth.load_names()
-        search_form = render_tag(
-            "form",
-            render_tag("label", "Search the notes", for_="q"),
-            render_tag("input", type="search", id="q", name="q", value=query),
-            render_tag("button", "Search", type="submit"),
-            action="/notes",
-        )
         articles = [
             render_tag(
                 "article",
                 render_tag("p", note.text),
                 render_tag("p", note.format_heading(names.format_name(note.principal)), class_="soft"),
                 _render_edit_form(note) if reader.can_edit(note) else None,
+                class_="note",
             )
-            for note in notes[:_PAGE_SIZE]
+            for note in notes
         ]
-        hint = "To save a note, write “remember that ...” in the chat."
-        if len(notes) > _PAGE_SIZE:
-            hint = "There are more notes. Search to find them."
         page = render_page(
             "Team notes",
-            search_form,
-            *(articles or [render_tag("p", "No note was found.")]),
-            render_tag("p", hint, class_="soft"),
+            render_tag("p", "To save a note, write “remember that ...” in the chat.", class_="soft"),
+            list_filter.render_form(NOTES_NAV.path, "notes"),
+            *(articles or [list_filter.render_no_match_note(NOTES_NAV.path, "notes")]),
+            page_links,
+            current_nav_item=NOTES_NAV,
+            main_class="narrow",
             site=self._context.build_site_for_caller(caller),
             viewer_id=caller.principal.id,
         )

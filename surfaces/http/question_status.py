@@ -13,7 +13,6 @@ from interlock.agent.intake.model import Question
 from interlock.surfaces.auth.authn import Authenticator, Caller, require_read_scope
 from interlock.surfaces.event_sanitizer import sanitize_answer
 from interlock.surfaces.http.questions import QuestionRunner
-from interlock.surfaces.questions.client import compute_question_id
 from interlock.surfaces.questions.receipts import QuestionState
 
 IdempotencyKey = Annotated[
@@ -70,10 +69,7 @@ class QuestionStatusRoutes:
     def stop_question_by_key(self, request: Request, idempotency_key: IdempotencyKey) -> QuestionStatus:
         """If the question has not arrived yet, it will not start."""
         caller = self._authenticate_reader(request)
-        question_id = compute_question_id(caller.principal, idempotency_key)
-        if self._client.receipts.find(question_id, caller.principal) is None:
-            self._questions.enforce_per_minute_limit(caller)
-            self._client.receipts.block_id(question_id, caller.principal)
+        question_id = self._questions.find_or_block_question(caller, idempotency_key).id
         self._client.stop_question(question_id, caller.principal)
         return self._read_status(question_id, caller)
 

@@ -25,7 +25,8 @@ from interlock.core.cancellation import Stop, Stopped, use_stop_signal
 from interlock.surfaces.auth.authn import Caller
 from interlock.surfaces.event_sanitizer import sanitize_events
 from interlock.surfaces.http.event_stream import SSE_MEDIA_TYPE, EventStreamResponse
-from interlock.surfaces.questions.client import QuestionClient, Ticket
+from interlock.surfaces.questions.client import QuestionClient, Ticket, compute_question_id
+from interlock.surfaces.questions.receipts import Receipt
 from interlock.surfaces.rate_limits import RateLimiter
 
 _CLIENT_CLOSED_STATUS = 499  # no client reads it; proxies log this status for a client that disconnected
@@ -46,6 +47,14 @@ class QuestionRunner:
     def enforce_per_minute_limit(self, caller: Caller) -> None:
         """Count work that takes no connection slot."""
         self._rate_limiter.enforce_per_minute_limit(caller.principal.id)
+
+    def find_or_block_question(self, caller: Caller, idempotency_key: str) -> Receipt:
+        """Return the receipt of the question with this key. If it has not arrived yet, it will not start."""
+        question_id = compute_question_id(caller.principal, idempotency_key)
+        if self.client.receipts.find(question_id, caller.principal) is None:
+            self.enforce_per_minute_limit(caller)
+            self.client.receipts.block_id(question_id, caller.principal)
+        return self.client.receipts.get(question_id, caller.principal)
 
     async def build_streaming_response(
         self, caller: Caller, chunks: Generator[str], *, media_type: str, headers: Mapping[str, str]

@@ -58,7 +58,7 @@ def compute_question_id(asker: Principal, idempotency_key: str) -> str:
     return "q_" + sha256(identity.encode()).hexdigest()[:32]
 
 
-def _compute_lane(asker: Principal, conversation: str) -> str:
+def compute_lane(asker: Principal, conversation: str) -> str:
     """A follow-up waits for its question. Somebody else who names the conversation holds up neither."""
     identity = json.dumps([asker.id, conversation])
     return "conversation:" + sha256(identity.encode()).hexdigest()
@@ -160,7 +160,7 @@ class QuestionClient:
         body = {"question": replace(queued, conversation=conversation).to_json()}
         kind = _MCP_KIND if asker.surface == "mcp" else _HTTP_KIND
         digest = queued.compute_digest()
-        lane = _compute_lane(asker, conversation)
+        lane = compute_lane(asker, conversation)
         return self.queue.enqueue(
             NewDelivery(ticket.id, kind, body, lane, asker=asker.id, may_be_correction=False),
             run_here=ticket.will_follow or bool(queued.picture_digests),

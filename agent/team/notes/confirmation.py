@@ -9,7 +9,7 @@ from __future__ import annotations
 from dataclasses import replace
 from datetime import timedelta
 from hashlib import sha256
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Literal
 
 from sqlalchemy import Connection, delete, insert, select, update
 
@@ -39,6 +39,8 @@ if TYPE_CHECKING:
     from interlock.agent.team.memory import MemoryServices
     from interlock.agent.team.notes.model import Note
     from interlock.core.identity import Principal
+
+ProposalState = Literal["open", "saved", "changed", "expired", "deleted"]
 
 
 def confirm_note(runtime: MemoryServices, person: Principal, turn_number: int, digest: str) -> NoteProposal:
@@ -73,16 +75,27 @@ def delete_note(runtime: FeedbackServices, person: Principal, note_id: str) -> N
     runtime.audit.append("note.deleted", {"principal": person.id, "note": note.id}, beside=delete_row)
 
 
-def _reject_outdated_proposal(runtime: FeedbackServices, proposal: NoteProposal, turn: Turn) -> None:
-    """Keep the button under an old answer from undoing a later edit or deletion."""
+def read_proposal_state(runtime: FeedbackServices, proposal: NoteProposal, turn: Turn) -> ProposalState:
+    """Return what has become of the note since the turn proposed this."""
     with runtime.store.read() as connection:
         note = connection.execute(select(team_note).filter_by(id=proposal.id)).first()
-    if note and note.at > turn.at and note.text != proposal.text:
+    if note is None:
+        saved_ids = (record.body.get("note") for record in runtime.audit.of_kind("note.saved", after=0))
+        return "open" if proposal.action == "save" and proposal.id not in saved_ids else "deleted"
+    if note.at > turn.at and note.text != proposal.text:
+        return "changed"
+    if proposal.action == "save" or (proposal.action == "replace" and note.at > turn.at):
+        return "saved" if parse_time(note.expires_at) > SystemClock().now() else "expired"
+    return "open"
+
+
+def _reject_outdated_proposal(runtime: FeedbackServices, proposal: NoteProposal, turn: Turn) -> None:
+    """Keep the button under an old answer from undoing a later edit or deletion."""
+    state = read_proposal_state(runtime, proposal, turn)
+    if state == "changed":
         raise NotFound(f"{proposal.id} was changed after this proposal", hint="to see it, say: list notes")
-    if note is None and proposal.action == "save":
-        records = runtime.audit.of_kind("note.saved", after=0)
-        if any(record.body.get("note") == proposal.id for record in records):
-            raise NotFound(f"{proposal.id} was deleted", hint="say it again: remember that ...")
+    if state == "deleted" and proposal.action == "save":
+        raise NotFound(f"{proposal.id} was deleted", hint="say it again: remember that ...")
 
 
 def _save_note(runtime: MemoryServices, person: Principal, proposal: NoteProposal, turn: Turn) -> None:

@@ -26,9 +26,10 @@ CHAT_NAV = NavigationItem("Chat", "/")
 INCIDENTS_NAV = NavigationItem("Incidents", "/incidents")
 CHANGES_NAV = NavigationItem("Changes", "/changes")
 KNOWLEDGE_NAV = NavigationItem("Knowledge", "/knowledge")
+NOTES_NAV = NavigationItem("Notes", "/notes")
 HEALTH_NAV = NavigationItem("Health", "/health")
 AUDIT_NAV = NavigationItem("Audit", "/audit")
-DEFAULT_NAV_ITEMS = (CHAT_NAV, INCIDENTS_NAV, CHANGES_NAV, KNOWLEDGE_NAV)
+DEFAULT_NAV_ITEMS = (CHAT_NAV, INCIDENTS_NAV, CHANGES_NAV, KNOWLEDGE_NAV, NOTES_NAV)
 """The navigation entries of `interlock serve` that every user sees."""
 OPERATOR_NAV_ITEMS = (HEALTH_NAV, AUDIT_NAV)
 """The additional navigation entries for users who may open the operator pages."""

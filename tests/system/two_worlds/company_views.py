@@ -26,7 +26,7 @@ ROUTE_CASES = {
         GET /  GET /api/v1/whoami  GET /api/v1/incidents  GET /incidents  GET /api/v1/changes  GET /changes
         GET /api/v1/halt  GET /api/v1/notes  GET /notes  GET /api/v1/feedback  GET /health  GET /audit
         GET /knowledge  GET /metrics  POST /api/v1/ask  POST /ask  POST /api/v1/triage  POST /api/v1/alerts
-        POST /api/v1/changes  POST /api/v1/resume""",
+        POST /api/v1/changes  POST /api/v1/resume  GET /conversations""",
     "incident": """
         GET /api/v1/incidents/{id}  GET /api/v1/incidents/{id}/postmortem  GET /incidents/{id}
         POST /incidents/{id}/ask  POST /incidents/{id}/{number}/request""",
@@ -61,6 +61,7 @@ EXEMPT_ROUTES = {
     "GET /.well-known/oauth-protected-resource/mcp": "it repeats only settings",
     **dict.fromkeys(_SIGN_IN_ROUTES, "it starts or ends a session, and shows no record"),
     "DELETE /api/v1/questions": "its key is hashed with the caller's own id",
+    "POST /ask/stop": "it finds only the caller's own receipt, as DELETE /api/v1/questions/{id} does",
     "GET /healthz": "it reads no record",
     "GET /readyz": "it reads no record",
     "POST /api/v1/halt": "it reads no record, and would stop the other cases",

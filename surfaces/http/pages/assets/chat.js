@@ -100,6 +100,7 @@ async function streamAnswer(turn, body, signal) {
   try {
     const headers = { "content-type": "application/json", accept: "text/event-stream", "idempotency-key": turn.key };
     const response = await fetch("/api/v1/ask?draft", { method: "POST", headers, body, signal });
+    if (response.status === 401) return { isSignedOut: true };
     if (turn.isReconnecting && response.headers.has("retry-after")) return;
     if (!response.ok) return await response.json();
     for await (const event of events(response.body)) {
@@ -130,61 +131,69 @@ function waitSeconds(seconds, signal) {
   });
 }
 
-// A question outlives its connection, so the service has to confirm the stop.
-async function stopQuestion(turn) {
-  const request = { method: "DELETE", headers: { "idempotency-key": turn.key }, keepalive: true };
+// A question outlives its connection, so the service has to confirm the stop. Returns whether it stored the question.
+async function stopQuestion(turn, shouldKeep) {
+  const body = new URLSearchParams({ key: turn.key }), headers = { "idempotency-key": turn.key };
+  const [url, request] = shouldKeep ? ["/ask/stop", { method: "POST", body }] : ["/api/v1/questions", { method: "DELETE", headers }];
   turn.end("Stopping…");
   for (const seconds of RETRY_SECONDS) {
-    const { state } = await fetch("/api/v1/questions", request).then(response => response.json()).catch(() => ({}));
-    if (state === "answered") return turn.end("It was already answered", "Load the page again to read the answer");
-    if (state) return turn.end("Stopped. Nothing more is read for this question");
+    const { ok, status } = await fetch(url, { ...request, keepalive: true }).catch(() => ({}));
+    if (ok) turn.end("Stopped. Nothing more is read for this question");
+    if (ok) return shouldKeep && status === 200;
+    if (status === 401) break;
     await waitSeconds(seconds);
   }
   turn.end("The service did not confirm the stop", "The question may still be answered");
 }
 
-async function ask(question, conversation, cluster, attachments) {
-  const turn = new Answering(question), turns = $("#turns"), place = `/conversations/${encodeURIComponent(conversation)}`;
-  rememberServedPart();
-  document.body.classList.add("asking");
-  turns.append(turn.turn);
-  if (location.pathname !== place) history.pushState({}, "", shownPath = place);
-  turn.turn.scrollIntoView({ block: "start" });
-  turn.top = scrollY;
-  asking = new AbortController();
-  document.dispatchEvent(new Event("asking"));
-  let last = {};
+// Returns the service's answer, or why there is none.
+async function sendQuestion(turn, fields) {
   try {
     // The script for attachments may not have loaded.
-    attachments = await window.sendAttachments?.(attachments, conversation, turn.status, asking.signal);
-    const body = JSON.stringify({ question, conversation, cluster, ...attachments });
-    last = await streamAnswerWithRetries(turn, body, asking.signal) ?? {};
-    if (last.type === "answer") await showStoredAnswer(turn, last.answer);
-    else if (last.error) turn.end(last.error, last.hint);
-    else turn.end("The service cannot be reached", "Ask again when you are connected");
+    const attachments = await window.sendAttachments?.(fields.conversation, turn.status, asking.signal);
+    if (attachments?.files) Object.assign($(".files", turn.turn), { hidden: false, textContent: `Attached: ${attachments.files.map(file => file.name).join(", ")}` });
+    return await streamAnswerWithRetries(turn, JSON.stringify({ ...fields, ...attachments }), asking.signal) ?? {};
   } catch (error) {
-    if (error.name === "AbortError") await Promise.race([stopQuestion(turn), waitSeconds(3)]);
-    else if (error.name === "UploadError") {
-      turn.end(error.message, "The question was not asked");
-      $("#question").value ||= question;
-    } else turn.end("The service cannot be reached", "Ask again when you are connected");
-  } finally {
-    const { laterMessage } = asking;
-    asking = null;
-    document.dispatchEvent(new Event("asking"));
-    if (laterMessage && last.type === "answer") ask(laterMessage, conversation, cluster);
-    else if (laterMessage) {
-      turn.turn.remove();
-      ask(`${question}\n\n${laterMessage}`, conversation, cluster, attachments);
-    }
+    if (error.name === "AbortError") return { isStopped: true, isStored: await Promise.race([stopQuestion(turn, !asking.laterMessage), waitSeconds(5)]) };
+    return error.name === "UploadError" ? { error: error.message, hint: "The question was not asked" } : { isSignedOut: error.name === "SignedOutError" };
   }
 }
 
-// The finished turn as the server renders it; its words alone where it could not be stored.
+async function ask(question, conversation, cluster) {
+  const turn = new Answering(question), place = `/conversations/${encodeURIComponent(conversation)}`;
+  rememberServedPart();
+  $(".unanswered")?.remove();
+  $("#turns").append(turn.turn);
+  if (location.pathname !== place) history.pushState({}, "", shownPath = place);
+  asking = new AbortController();
+  document.dispatchEvent(new Event("asking"));
+  turn.turn.scrollIntoView({ block: "start" });
+  turn.top = scrollY;
+  const result = await sendQuestion(turn, { question, conversation, cluster });
+  if (result.answer || result.isStored) await showStoredAnswer(turn, result.answer);
+  const { laterMessage } = asking;
+  asking = null;
+  document.dispatchEvent(new Event("asking"));
+  if (!result.answer) window.restoreAttachments?.(result.isStored);
+  if (!result.answer && !result.isStored) returnQuestion(turn, laterMessage ? "" : question, result);
+  if (laterMessage) ask(result.answer || result.isStored ? laterMessage : `${question}\n\n${laterMessage}`, conversation, cluster);
+}
+
+// A question that the service does not hold goes back into the field, in front of what was typed since.
+function returnQuestion(turn, question, { isStopped, isSignedOut, error, hint }) {
+  turn.turn.classList.add("unanswered");
+  $("#question").value = [question, $("#question").value].filter(Boolean).join("\n\n");
+  if (isSignedOut) showLoadStatus(401);
+  if (isSignedOut) turn.end("Sign in, then press Ask again");
+  else if (error) turn.end(error, hint);
+  else if (!isStopped) turn.end("The service cannot be reached", "Ask again when you are connected");
+}
+
 async function showStoredAnswer(turn, answer) {
   const isUnmoved = Math.abs(scrollY - turn.top) < 5, earlierTurn = $("#newest");
   await updatePage();
   if ($("#newest") === earlierTurn) {
+    if (!answer) return;
     turn.say(answer.answer);
     return turn.end(answer.limits[0]);
   }

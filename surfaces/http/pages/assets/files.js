@@ -2,7 +2,8 @@
 const fileLimits = document.currentScript.dataset;
 const composer = document.querySelector(".composer");
 const fileProblem = buildElement("p", { className: "alert", role: "alert", hidden: true });
-const attachedFiles = new Map();
+const buttonsByFile = new Map();
+let sentFiles = [];
 
 function addAttachButton() {
   const picker = buildElement("input", { type: "file", multiple: true, hidden: true });
@@ -35,8 +36,7 @@ function showFileProblems(problems) {
 function findFileProblem(file) {
   if (file.size > fileLimits.maxBytes) return fileLimits.tooLarge;
   if (!file.size) return "it is empty";
-  const isFull = attachedFiles.size >= fileLimits.maxFiles && !attachedFiles.has(file.name);
-  return isFull ? `a question takes ${fileLimits.maxFiles} files` : "";
+  return buttonsByFile.size >= fileLimits.maxFiles ? `a question takes ${fileLimits.maxFiles} files` : "";
 }
 
 function attachFiles(files) {
@@ -52,14 +52,18 @@ function attachFiles(files) {
 }
 
 function attachFile(file) {
-  removeFile(file.name);
-  const button = addRemoveButton(file.name, () => removeFile(file.name));
-  attachedFiles.set(file.name, { file, button });
+  buttonsByFile.set(file, addRemoveButton(file.name, () => removeFile(file)));
 }
 
-function removeFile(name) {
-  attachedFiles.get(name)?.button.remove();
-  attachedFiles.delete(name);
+function removeFile(file) {
+  buttonsByFile.get(file).remove();
+  buttonsByFile.delete(file);
+}
+
+// The service keeps the files of a question that it has stored, but never a picture.
+function restoreAttachments(isStored) {
+  const files = sentFiles.splice(0).filter(file => !isStored || file.type.startsWith("image/"));
+  if (files.length) attachFiles(files);
 }
 
 function attachTransferredFiles(event) {
@@ -78,10 +82,10 @@ function describeFailedUpload({ status, response }) {
 }
 
 // Unlike fetch, XMLHttpRequest reports an upload's progress.
-async function uploadFile(file, conversation, status, signal) {
+async function uploadFile(file, name, conversation, status, signal) {
   signal.throwIfAborted();
   const request = new XMLHttpRequest();
-  request.open("POST", `/api/v1/files?${new URLSearchParams({ conversation, name: file.name })}`);
+  request.open("POST", `/api/v1/files?${new URLSearchParams({ conversation, name })}`);
   request.responseType = "json";
   request.upload.addEventListener("progress", ({ loaded, total }) => {
     status.textContent = `Sending ${file.name}: ${Math.floor(100 * loaded / total)}%`;
@@ -92,23 +96,22 @@ async function uploadFile(file, conversation, status, signal) {
   await new Promise(resolve => request.addEventListener("loadend", resolve));
   signal.throwIfAborted();
   if (request.response?.key) return request.response;
+  if (request.status === 401) throw new DOMException("", "SignedOutError");
   throw new DOMException(`${file.name} is not attached: ${describeFailedUpload(request)}`, "UploadError");
 }
 
-// Returns the fields of the question's body. After a failure, all attachments stay for the next try.
-async function sendAttachments(earlierAttachments, conversation, status, signal) {
+// Returns the fields of the question's body. Files of one name become `1/NAME` and `2/NAME`.
+async function sendAttachments(conversation, status, signal) {
   showFileProblems([]);
-  const files = (earlierAttachments?.files ?? []).filter(file => !attachedFiles.has(file.name));
-  const outgoingFiles = [...attachedFiles.values()];
-  for (const { button } of outgoingFiles) button.hidden = true;
-  try {
-    for (const { file } of outgoingFiles) files.push(await uploadFile(file, conversation, status, signal));
-  } finally {
-    for (const { button } of outgoingFiles) button.hidden = false;
+  sentFiles = [...buttonsByFile.keys()];
+  sentFiles.forEach(removeFile);
+  const files = [];
+  for (const file of sentFiles) {
+    const namesakes = sentFiles.filter(other => other.name === file.name);
+    const name = namesakes.length > 1 ? `${namesakes.indexOf(file) + 1}/${file.name}` : file.name;
+    files.push(await uploadFile(file, name, conversation, status, signal));
   }
-  for (const file of files) removeFile(file.name);
-  const pictures = await takePictures() ?? earlierAttachments?.pictures;
-  return { pictures, files: files.length ? files : undefined };
+  return { pictures: await takePictures(), files: files.length ? files : undefined };
 }
 
 addAttachButton();

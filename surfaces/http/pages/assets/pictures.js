@@ -18,6 +18,7 @@ async function takePictures() {
   const file = attachedPicture;
   if (!file) return undefined;
   removePicture();
+  sentFiles.push(file);
   const bitmap = await createImageBitmap(file).catch(() => null);
   if (!bitmap) return [""];  // the answer then names the formats that can be read
   const scale = Math.min(1, MAX_PICTURE_EDGE / Math.max(bitmap.width, bitmap.height));

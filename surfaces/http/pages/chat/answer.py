@@ -54,6 +54,8 @@ class TurnView:
     links: LinkSettings = field(default_factory=LinkSettings)
     names: DisplayNames = field(default_factory=DisplayNames)
     changes: Sequence[Change] = ()
+    note_state: str = ""
+    """What became of the proposed note, or '' for a reader who cannot confirm it."""
 
     @property
     def path(self) -> str:

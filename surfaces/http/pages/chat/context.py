@@ -23,6 +23,7 @@ from interlock.agent.answers.events import AnswerEvent, TurnEvent
 from interlock.agent.answers.turns import Turn
 from interlock.agent.intake.model import Question
 from interlock.agent.runtime import Runtime
+from interlock.agent.team.notes.confirmation import read_proposal_state
 from interlock.approvals.state.changes import Change
 from interlock.core.clock import SystemClock, parse_time
 from interlock.core.errors import Forbidden, InterlockError, NotFound
@@ -51,7 +52,7 @@ if TYPE_CHECKING:
     from interlock.approvals.client import ChangeClient
 
 HTML_MEDIA_TYPE = "text/html; charset=utf-8"
-MAX_TURNS, MAX_CHANGES = 50, 50
+MAX_TURNS, MAX_CHANGES = 10_000, 50
 
 
 @dataclass(frozen=True)
@@ -98,39 +99,43 @@ class ChatContext:
             caller, question, render_events, media_type=HTML_MEDIA_TYPE, headers=CHAT_SCRIPT_HEADERS
         )
 
-    def load_turns(self, conversation_id: str, reader: Principal) -> list[TurnView]:
-        """Load up to `MAX_TURNS` turns of a conversation, oldest first.
+    def load_turns(
+        self, conversation_id: str, reader: Principal, max_turns: int = MAX_TURNS
+    ) -> list[TurnView]:
+        """Load the turns of a conversation, oldest first. The list is empty if it has none.
 
-        The owner gets the newest turns. Another reader gets the earliest shared turns that they may see.
+        The owner gets the newest `max_turns`. Another reader gets the shared turns that they may see.
 
-        Raises Forbidden if the conversation belongs to another user who has not shared it, PolicyDenied if
-        the reader may see none of the shared turns, and NotFound if it does not exist.
+        Raises Forbidden if the conversation belongs to another user who has not shared it, and
+        PolicyDenied if the reader may see none of the shared turns.
         """
         try:
-            turns = self.runtime.conversations.list_recent_turns(conversation_id, reader, max_turns=MAX_TURNS)
+            turns = self.runtime.conversations.list_recent_turns(conversation_id, reader, max_turns=max_turns)
         except Forbidden:
             turns = load_visible_shared_turns(self.runtime, conversation_id, reader, MAX_TURNS)
             if not turns:
                 hint = "only its owner can open it, because it shows what they may see; ask them to share it"
                 raise Forbidden("this is somebody else's conversation", hint=hint) from None
-        if not turns:
-            raise NotFound("there is no such conversation", hint="it may have passed its retention")
         return [self.build_turn_view(turn, reader) for turn in turns]
 
     def build_turn_view(self, turn: Turn, evidence_owner: Principal) -> TurnView:
         """Prepare a turn for display. The caller must have checked that its reader may see it."""
         load_data = partial(self._load_evidence_data, evidence_owner)
+        proposal = (
+            turn.answer.note if "note" in turn.answer_json and turn.principal == evidence_owner.id else None
+        )
         return TurnView(
             turn,
             self.now(turn),
             self.questions.link_hosts,
             load_data=load_data,
             links=self.links,
+            note_state=read_proposal_state(self.runtime, proposal, turn) if proposal else "",
         )
 
     def attach_changes(self, turns: Sequence[TurnView], reader: Principal) -> list[TurnView]:
         """Add to each turn of a conversation the changes that followed it and that the reader may see."""
-        if self.change_client is None:
+        if self.change_client is None or not turns:
             return list(turns)
         changes: Sequence[Change] = ()
         with suppress(InterlockError):  # the answers stay readable while the policy or the database fails

@@ -1,4 +1,4 @@
-"""Renders the reader's own conversations, as a section of the home page and as the sidebar of a conversation."""
+"""Renders the reader's own conversations, on the home page, in the sidebar of a conversation, and as a list."""
 
 from __future__ import annotations
 
@@ -14,34 +14,36 @@ from interlock.surfaces.http.pages.html import EMPTY_HTML, Html, render_tag
 from interlock.surfaces.http.pages.layout import render_section
 from interlock.surfaces.http.pages.times import format_utc_time, render_time_element
 
-_LIST_TITLE = "Your conversations"
+LIST_TITLE, LIST_PATH = "Your conversations", "/conversations"
+_LIST_LINK = render_tag("p", render_tag("a", "Search all your conversations", href=LIST_PATH))
 _MAX_TITLE_LENGTH = 90
 
 
 def render_past_conversations(first_turns: Sequence[Turn], now: datetime) -> Html:
     """Render the list under a heading, or nothing if it is empty."""
-    return render_section(_LIST_TITLE, _render_conversation_list(first_turns, now))
+    return render_section(
+        LIST_TITLE, render_conversation_list(first_turns, now), _LIST_LINK if first_turns else None
+    )
 
 
 def render_conversation_sidebar(first_turns: Sequence[Turn], now: datetime, open_conversation: str) -> Html:
     """Render the sidebar. In a narrow window it is a popover, which opens and closes without a script."""
-    open_button = render_tag("button", _LIST_TITLE, type="button", popovertarget="recent", class_="plain")
+    open_button = render_tag("button", LIST_TITLE, type="button", popovertarget="recent", class_="plain")
     close_button = render_tag(
         "button", "Close", type="button", popovertarget="recent", popovertargetaction="hide", class_="plain"
     )
     panel = render_tag(
         "div",
         render_tag("p", render_tag("a", "New conversation", href="/"), close_button),
-        _render_conversation_list(first_turns, now, open_conversation),
+        render_conversation_list(first_turns, now, open_conversation),
+        _LIST_LINK,
         id="recent",
         popover="auto",
     )
-    return render_tag("nav", open_button, panel, id="sidebar", aria_label=_LIST_TITLE)
+    return render_tag("nav", open_button, panel, id="sidebar", aria_label=LIST_TITLE)
 
 
-def _render_conversation_list(
-    first_turns: Sequence[Turn], now: datetime, open_conversation: str = ""
-) -> Html:
+def render_conversation_list(first_turns: Sequence[Turn], now: datetime, open_conversation: str = "") -> Html:
     if not first_turns:
         return EMPTY_HTML
     rows = (_render_conversation_row(turn, now, open_conversation) for turn in first_turns)

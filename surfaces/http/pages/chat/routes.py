@@ -24,13 +24,20 @@ from interlock.core.store.conversations import MAX_CONVERSATION_ID_LENGTH, gener
 from interlock.core.store.shares import get_last_shared_turn, share_conversation_up_to_turn
 from interlock.surfaces.auth.authn import Caller
 from interlock.surfaces.error_responses import TooMany
-from interlock.surfaces.http.pages.chat.context import HTML_MEDIA_TYPE, ChatContext
-from interlock.surfaces.http.pages.chat.conversation_list import render_conversation_sidebar
+from interlock.surfaces.http.pages.chat.answer import TurnView
+from interlock.surfaces.http.pages.chat.context import HTML_MEDIA_TYPE, MAX_TURNS, ChatContext
+from interlock.surfaces.http.pages.chat.conversation_list import (
+    LIST_PATH,
+    LIST_TITLE,
+    render_conversation_list,
+    render_conversation_sidebar,
+)
 from interlock.surfaces.http.pages.chat.conversation_page import (
     render_conversation_page,
     render_pending_turn_template,
-    render_shared_conversation_page,
+    render_read_only_conversation_page,
     render_turn_list,
+    select_turn_page,
 )
 from interlock.surfaces.http.pages.chat.current_problems import CurrentProblemsCache
 from interlock.surfaces.http.pages.chat.evidence import render_evidence_article, render_evidence_page
@@ -46,10 +53,18 @@ from interlock.surfaces.http.pages.chat.sharing import (
     render_share_form,
     render_shared_by_note,
 )
+from interlock.surfaces.http.pages.filters import PAGE_SIZE, ListFilter
 from interlock.surfaces.http.pages.html import EMPTY_HTML
-from interlock.surfaces.http.pages.layout import split_at_stream_marker
+from interlock.surfaces.http.pages.layout import render_page, split_at_stream_marker
+from interlock.surfaces.http.pages.navigation import CHAT_NAV
 from interlock.surfaces.http.pages.responses import build_html_response, read_form
 from interlock.surfaces.http.pages.style import ATTACHMENTS_SCRIPT, CHAT_SCRIPT_HEADERS
+from interlock.surfaces.questions.unanswered import (
+    STOPPED_KEY_PREFIX,
+    UnansweredQuestion,
+    list_unanswered_questions,
+    stop_and_keep_question,
+)
 from interlock.surfaces.result_tables import CSV_FILE_ENCODING, format_csv_name, render_csv
 
 
@@ -68,6 +83,8 @@ class ChatPages:
         router.add_api_route("/", self.show_home_page, methods=["GET"])
         router.add_api_route("/attachments.js", self.send_attachments_script, methods=["GET"])
         router.add_api_route("/ask", self.answer_question, methods=["POST"])
+        router.add_api_route("/ask/stop", self.stop_question, methods=["POST"])
+        router.add_api_route(LIST_PATH, self.show_conversation_list, methods=["GET"])
         router.add_api_route("/conversations/{name}", self.show_conversation, methods=["GET"])
         router.add_api_route(
             "/conversations/{name}/share", self.update_conversation_sharing, methods=["POST"]
@@ -121,49 +138,69 @@ class ChatPages:
         )
         return await self._context.stream_answer_page(caller, question, question.text)
 
+    async def stop_question(self, request: Request) -> Response:
+        """Stop the question with the form's `id` or idempotency `key`. The status is 204 if it had not arrived."""
+        form = await read_form(request)
+
+        def stop_and_redirect(caller: Caller) -> Response:
+            questions, asker = self._context.questions, caller.principal
+            if key := form.get("key"):
+                receipt = questions.find_or_block_question(caller, key)
+            else:
+                receipt = questions.client.receipts.get(form.get("id", ""), asker)
+            if not receipt.conversation:
+                return Response(status_code=204)
+            if receipt.is_open:
+                stop_and_keep_question(self._context.runtime, questions.client, receipt, asker)
+            return RedirectResponse(f"/conversations/{quote(receipt.conversation)}#newest", 303)
+
+        return await self._context.serve_authenticated_page(request, stop_and_redirect)
+
+    async def show_conversation_list(self, request: Request) -> Response:
+        def build_list_response(caller: Caller) -> Response:
+            list_filter = ListFilter(request.query_params)
+            rows = self._context.runtime.conversations.search_conversations(
+                caller.principal, list_filter.words, before=list_filter.before_number, limit=PAGE_SIZE + 1
+            )
+            rows, page_links = list_filter.take_page(LIST_PATH, rows, lambda row: row[0])
+            markup = render_page(
+                LIST_TITLE,
+                list_filter.render_form(LIST_PATH, "your questions"),
+                render_conversation_list([first_turn for _, first_turn in rows], SystemClock().now()),
+                page_links if rows else list_filter.render_no_match_note(LIST_PATH, "conversations"),
+                site=self._context.build_site_for_caller(caller),
+                viewer_id=caller.principal.id,
+                current_nav_item=CHAT_NAV,
+                include_script=True,
+                main_class="narrow",
+            )
+            return build_html_response(markup, headers=CHAT_SCRIPT_HEADERS)
+
+        return await self._context.serve_authenticated_page(request, build_list_response)
+
     async def show_conversation(self, request: Request, name: str) -> Response:
         """Show a conversation that the reader owns or that its owner has shared. A triage leads to its incident."""
 
         def build_conversation_response(caller: Caller) -> Response:
             context, reader = self._context, caller.principal
+            list_filter = ListFilter(request.query_params)
+            # The queue is read first, so that a question that is answered meanwhile is in one of the two.
+            unanswered = list_unanswered_questions(context.questions.client, name, reader)
             try:
-                turns = context.attach_changes(context.load_turns(name, reader), reader)
+                turns = context.load_turns(name, reader, MAX_TURNS if request.query_params else PAGE_SIZE + 1)
             except Forbidden:
                 incident_id = self._incidents.incidents.find_id_by_conversation(name)
                 if incident_id is None:
                     raise
                 visible_incident = self._incidents.get(reader, incident_id)
                 return RedirectResponse(f"/incidents/{quote(visible_incident.id)}", 303)
-            site = context.build_site_for_caller(caller)
-            sidebar = render_conversation_sidebar(
-                self._list_own_conversations(caller), SystemClock().now(), name
+            if not (turns or unanswered):
+                raise NotFound("there is no such conversation", hint="it may have passed its retention")
+            answered_ids = {view.turn.key.removeprefix(STOPPED_KEY_PREFIX) for view in turns}
+            unanswered = [question for question in unanswered if question.receipt.id not in answered_ids]
+            markup = self._render_conversation(
+                caller, name, context.attach_changes(turns, reader), unanswered, list_filter
             )
-            last_turn, last_shared_turn = turns[-1].turn, get_last_shared_turn(context.runtime.store, name)
-            if last_turn.principal == reader.id:
-                sharing_form = (
-                    render_share_form(name, last_turn.number, last_shared_turn)
-                    if context.auth.has_browser_sign_in
-                    else EMPTY_HTML
-                )
-                clusters = context.list_selectable_clusters(reader)
-                markup = render_conversation_page(
-                    name,
-                    turns,
-                    site=site,
-                    user_id=reader.id,
-                    sidebar=sidebar,
-                    sharing_form=sharing_form,
-                    clusters=clusters,
-                )
-            else:
-                note = render_shared_by_note(
-                    site.names.format_name(last_turn.principal),
-                    len(turns),
-                    last_turn.number < last_shared_turn,
-                )
-                markup = render_shared_conversation_page(
-                    turns, note, site=site, user_id=reader.id, sidebar=sidebar
-                )
             return build_html_response(markup, headers=CHAT_SCRIPT_HEADERS)
 
         return await self._context.serve_authenticated_page(request, build_conversation_response)
@@ -269,6 +306,42 @@ class ChatPages:
 
         return await self._context.serve_authenticated_page(request, build_incident_response)
 
+    def _render_conversation(
+        self,
+        caller: Caller,
+        name: str,
+        turns: list[TurnView],
+        unanswered: list[UnansweredQuestion],
+        list_filter: ListFilter,
+    ) -> str:
+        context, reader = self._context, caller.principal
+        site = context.build_site_for_caller(caller)
+        sidebar = render_conversation_sidebar(self._list_own_conversations(caller), SystemClock().now(), name)
+        shown_turns, page_links = select_turn_page(name, turns, list_filter)
+        last_shared_turn = get_last_shared_turn(context.runtime.store, name)
+        last_turn = turns[-1].turn if turns else None
+        note = EMPTY_HTML
+        if last_turn and last_turn.principal != reader.id:
+            owner = site.names.format_name(last_turn.principal)
+            note = render_shared_by_note(owner, len(turns), last_turn.number < last_shared_turn)
+        if note.markup or list_filter.text or list_filter.before:
+            return render_read_only_conversation_page(
+                shown_turns, page_links, note, site=site, user_id=reader.id, sidebar=sidebar
+            )
+        return render_conversation_page(
+            name,
+            shown_turns,
+            site=site,
+            user_id=reader.id,
+            sidebar=sidebar,
+            unanswered=unanswered,
+            page_links=page_links,
+            sharing_form=render_share_form(name, last_turn.number, last_shared_turn)
+            if last_turn and context.auth.has_browser_sign_in
+            else EMPTY_HTML,
+            clusters=context.list_selectable_clusters(reader),
+        )
+
     def _list_own_conversations(self, caller: Caller) -> list[Turn]:
         conversations = self._context.runtime.conversations
         try:
@@ -281,7 +354,7 @@ class ChatPages:
             conversation,
             self._list_own_conversations(caller),
             SystemClock().now(),
-            render_turn_list(conversation, []) + render_pending_turn_template(),
+            render_turn_list(conversation) + render_pending_turn_template(),
             site=self._context.build_site_for_caller(caller),
             user_id=caller.principal.id,
             clusters=self._context.list_selectable_clusters(caller.principal),

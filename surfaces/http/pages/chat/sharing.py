@@ -95,9 +95,7 @@ def render_share_form(conversation: str, newest_turn: int, last_shared_turn: int
 def render_shared_by_note(owner: str, shown_count: int, has_withheld_turns: bool) -> Html:
     """Render the note that a reader sees below another user's conversation."""
     withheld_note = (
-        " The rest is not shown to you: it rests on what you may not read, or is too long."
-        if has_withheld_turns
-        else ""
+        " The rest is not shown to you: it rests on what you may not read." if has_withheld_turns else ""
     )
     text = f"Shared by {owner}: {format_count(shown_count, 'answer')}.{withheld_note} "
     return render_tag("p", text, render_tag("a", "Ask something yourself", href="/"), class_="hint")

@@ -2,7 +2,10 @@
 
 from __future__ import annotations
 
+from collections.abc import Collection
+
 from interlock.agent.answers.draft_position import split_text_at_draft
+from interlock.agent.intake.model import read_stored_question
 from interlock.surfaces.http.pages.chat.answer import (
     TurnView,
     render_brief,
@@ -16,13 +19,16 @@ from interlock.surfaces.http.pages.chat.note_proposal import render_note_proposa
 from interlock.surfaces.http.pages.chat.tables import render_result_tables
 from interlock.surfaces.http.pages.chat.typed_parts import render_typed_parts
 from interlock.surfaces.http.pages.html import Html, render_tag
+from interlock.surfaces.questions.unanswered import STOPPED_KEY_PREFIX
 
 
 def render_turn_article(turn_view: TurnView, *, is_first: bool = False) -> Html:
     """Render a turn: the question, the answer's short summary, its buttons and its collapsed details."""
+    is_stopped = turn_view.turn.key.startswith(STOPPED_KEY_PREFIX)
     return render_tag(
         "article",
         render_tag("h1" if is_first else "h2", turn_view.question),
+        render_file_names(read_stored_question(turn_view.turn).file_names),
         render_live_status(turn_view),
         *_render_text_and_draft(turn_view),
         _render_incident_link(turn_view),
@@ -31,11 +37,14 @@ def render_turn_article(turn_view: TurnView, *, is_first: bool = False) -> Html:
         render_note_proposal(turn_view),
         render_live_changes(turn_view, turn_view.path),
         render_answer_plots(turn_view),
-        _render_answer_toolbar(turn_view),
-        render_answer_details(turn_view),
-        class_="turn",
+        None if is_stopped else _render_answer_toolbar(turn_view) + render_answer_details(turn_view),
+        class_="turn stopped" if is_stopped else "turn",
         id=f"turn-{turn_view.turn.number}",
     )
+
+
+def render_file_names(names: Collection[str]) -> Html | None:
+    return render_tag("p", f"Attached: {', '.join(names)}", class_="files") if names else None
 
 
 def _render_text_and_draft(turn_view: TurnView) -> list[Html | None]:

@@ -60,6 +60,7 @@ _LABEL_BY_KIND = {
     "evidence.shared": "got a colleague's evidence",
     "policy.refused": "was refused by the policy",
     "question.answered": "asked",
+    "question.stopped": "stopped a question",
     "search": "searched runbooks and code",
     "signin": "signed in",
     "signin.failed": "a sign-in failed",

@@ -10,6 +10,7 @@ from typing import Any
 import httpx
 import pytest
 
+from tests.support.browser.following import assert_equal_to_fresh_load
 from tests.support.browser.served import serving
 
 Visit = Any
@@ -32,8 +33,8 @@ def test_an_alert_becomes_an_incident_that_is_explained_and_can_be_looked_into(
     alert = json.loads((recording / "alert.json").read_text())
     taken = httpx.post(f"{chat}/api/v1/alerts", json=alert, timeout=60, trust_env=False).json()
     tab = visit(f"/incidents/{taken['incidents'][0]}")
-    while "killed for memory" not in tab.text():
-        tab.open(tab.script("location.href"))
+    tab.until("document.body.innerText.includes('killed for memory')")
+    assert_equal_to_fresh_load(tab)
     assert "How it came about" in tab.text()
     assert tab.script("document.querySelectorAll('.cite, .chain a').length") == 0, (
         "its evidence is the service's"
@@ -49,8 +50,12 @@ def test_an_alert_becomes_an_incident_that_is_explained_and_can_be_looked_into(
 
     resolved_alerts = [{**member, "status": "resolved"} for member in alert["alerts"]]
     resolution = {**alert, "status": "resolved", "alerts": resolved_alerts}
+    tab.open(f"{chat}/incidents/{taken['incidents'][0]}")
     httpx.post(f"{chat}/api/v1/alerts", json=resolution, timeout=60, trust_env=False).raise_for_status()
     assert "At triage: " in visit("/incidents").text()
-    text = visit(f"/incidents/{taken['incidents'][0]}").script("document.querySelector('main').innerText")
+    tab.send("Page.bringToFront")
+    tab.until("document.querySelector('.state b').innerText == 'Resolved'")
+    assert_equal_to_fresh_load(tab)
+    text = tab.script("document.querySelector('main').innerText")
     assert text.index("The alerts ended at") < text.index("killed for memory")
     assert "Next:" not in text.partition("Its alerts and what was done")[0]

@@ -4,14 +4,13 @@ from __future__ import annotations
 
 from typing import Any
 
-import httpx
 import pytest
 
 from tests.support.browser.axe import WIDTHS_AND_THEMES, violations
 
 Visit = Any
 WHY = "why does checkout-api fail?"
-ANSWERED = "!!document.querySelector('#newest .brief') && !document.querySelector('.asking')"
+ANSWERED = "!!document.querySelector('#newest .tools') && !document.querySelector('.asking')"
 
 
 def ask(tab: Any, question: str) -> None:
@@ -101,19 +100,6 @@ def test_an_object_opens_as_yaml_at_the_field(visit: Visit, conversation: str) -
     )
 
 
-def test_a_question_can_be_stopped_and_leaves_nothing_behind(visit: Visit, chat: str) -> None:
-    tab = visit()
-    ask(tab, WHY)
-    tab.until("!!document.querySelector('.steps li')")
-    tab.script("document.querySelector('.composer button').click()")
-    tab.until("document.body.innerText.includes('Stopped. Nothing more is read')")
-    assert tab.script("document.querySelector('.composer button').innerText") == "Ask"
-    assert httpx.get(chat + tab.script("location.pathname"), trust_env=False).status_code == 404
-    tab.until("!document.querySelector('.asking')")
-    answered(tab, "how many pods are in ml-platform?")
-    assert "2" in tab.script("document.querySelector('#newest .brief').innerText")
-
-
 def test_a_question_is_sent_again_after_a_broken_connection_unless_it_is_stopped(visit: Visit) -> None:
     tab = visit()
     is_waiting = "document.body.innerText.includes('Reconnecting')"
@@ -122,6 +108,8 @@ def test_a_question_is_sent_again_after_a_broken_connection_unless_it_is_stopped
     tab.until(is_waiting)
     tab.script("document.querySelector('.composer button').click()")
     tab.until("document.body.innerText.includes('Stopped. Nothing more is read')")
+    assert tab.until("document.querySelector('#question').value") == WHY
+    tab.script("document.querySelector('#question').value = ''")
     ask(tab, "how many pods are in ml-platform?")
     tab.until(is_waiting)
     tab.send("Network.setBlockedURLs", urls=[])
@@ -149,6 +137,7 @@ def test_a_message_during_a_run_stops_it_or_joins_its_question(visit: Visit) -> 
     })"""
     tab.script(f"['what is broken?', 'no wait, stop']{send_each}")
     tab.until("document.body.innerText.includes('Stopped. Nothing more is read')")
+    tab.until("!document.querySelector('.asking')")
     tab.script(f"['how many pods', 'in ml-platform?']{send_each}")
     tab.until(ANSWERED)
     question = tab.script("document.querySelector('#newest :is(h1, h2)').innerText")
