@@ -100,7 +100,12 @@ def serve_split(folder, *, oidc=None, ports=None, **extra_sections):
         provider, kube = stack.enter_context(Provider()), stack.enter_context(changing_kube())
         split = SplitInstallation(chat_url, approvals_url, provider, kube)
         oidc = oidc or {"issuer": provider.issuer, "audience": "interlock", "client_id": "interlock"}
-        access = {"ask": ["sre", "dev", "audit"], "approve": ["sre"], "operate": ["audit"]}
+        access = {
+            "ask": ["sre", "dev", "audit"],
+            "request": ["sre", "dev"],
+            "approve": ["sre"],
+            "operate": ["audit"],
+        }
         shared_sections = {
             **sections(kube.url, None, url=approvals_url, poll_seconds=1),
             "identity": {"oidc": oidc},

@@ -116,21 +116,23 @@ class ChatContext:
             if not turns:
                 hint = "only its owner can open it, because it shows what they may see; ask them to share it"
                 raise Forbidden("this is somebody else's conversation", hint=hint) from None
-        return [self.build_turn_view(turn, reader) for turn in turns]
+        return [self._attach_note_state(self.build_turn_view(turn, reader), reader) for turn in turns]
+
+    def _attach_note_state(self, turn_view: TurnView, reader: Principal) -> TurnView:
+        turn = turn_view.turn
+        if turn.principal != reader.id or "note" not in turn.answer_json or turn.answer.note is None:
+            return turn_view
+        return replace(turn_view, note_state=read_proposal_state(self.runtime, turn.answer.note, turn))
 
     def build_turn_view(self, turn: Turn, evidence_owner: Principal) -> TurnView:
         """Prepare a turn for display. The caller must have checked that its reader may see it."""
         load_data = partial(self._load_evidence_data, evidence_owner)
-        proposal = (
-            turn.answer.note if "note" in turn.answer_json and turn.principal == evidence_owner.id else None
-        )
         return TurnView(
             turn,
             self.now(turn),
             self.questions.link_hosts,
             load_data=load_data,
             links=self.links,
-            note_state=read_proposal_state(self.runtime, proposal, turn) if proposal else "",
         )
 
     def attach_changes(self, turns: Sequence[TurnView], reader: Principal) -> list[TurnView]:

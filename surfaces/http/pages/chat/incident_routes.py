@@ -255,11 +255,11 @@ class IncidentPages:
                 is_resolved=is_resolved,
             )
             return
-        lines = (
-            split_sentences(incident.brief)
-            if incident.brief
-            else [incident.problem or "Nobody has looked into it."]
+        awaits_triage = incident.care == "triage" and not is_resolved
+        no_finding = incident.problem or (
+            "Looking into it." if awaits_triage else "Nobody has looked into it."
         )
+        lines = split_sentences(incident.brief) if incident.brief else [no_finding]
         finding = render_tag("div", *(render_tag("p", line) for line in lines), class_="brief")
         if not is_resolved:
             yield finding
