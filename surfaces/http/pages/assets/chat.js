@@ -184,7 +184,7 @@ function returnQuestion(turn, question, { isStopped, isSignedOut, error, hint })
   turn.turn.classList.add("unanswered");
   $("#question").value = [question, $("#question").value].filter(Boolean).join("\n\n");
   if (isSignedOut) showLoadStatus(401);
-  if (isSignedOut) turn.end("Sign in, then press Ask again");
+  if (isSignedOut) turn.turn.remove();
   else if (error) turn.end(error, hint);
   else if (!isStopped) turn.end("The service cannot be reached", "Ask again when you are connected");
 }

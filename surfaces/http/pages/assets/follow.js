@@ -58,9 +58,8 @@ function showLoadStatus(status) {
   const newNotice = buildElement("p", { id: "behind", className: "note warning", role: "alert" });
   newNotice.dataset.status = status;
   newNotice.append(texts[status] ?? "The service cannot be reached, so this page may be out of date. It keeps trying.");
-  const signInUrl = `/login?back=${encodeURIComponent(location.pathname)}`;
-  if (status === 401) newNotice.append(buildElement("a", { href: signInUrl, target: "_blank", textContent: "Sign in, in a new tab" }));
-  document.querySelector("main").before(newNotice);
+  if (status === 401) newNotice.append(buildElement("a", { href: "/login", target: "_blank", textContent: "Sign in, in a new tab" }));
+  document.querySelector("main").prepend(newNotice);
 }
 
 function rememberServedPart() {
