@@ -18,6 +18,10 @@ _NEXT_FIELD_PATTERN = re.compile(
     rb"(?:[&;,]\s?|\\u0026|%26)[\"']?[A-Za-z_][\w.-]{0,60}\\?[\"']?\s?[=:]|\\[nrt]|</|;\s|,\s"
 )
 _BLOCK_HEADER_PATTERN = re.compile(rb"[|>][-+0-9]{0,2}[ \t]*(?:#[^\n]*)?\n")
+_LINE_BREAK_PATTERN = re.compile(rb"(?:(?<= )#[^\n]*+)?\r?\n(?:[ \t\r]*+\n)*+([ \t]++)")
+_NESTED_ENTRY_PATTERN = re.compile(
+    rb"""[#{\[]|[-?]\s|(?:"[^"\n]*+"|'[^'\n]*+'|[^\s:"'][^\n:]*+(?::[^\s:]++)*+) ?:(?:\s|$)"""
+)
 _MAX_VALUE_BYTES = 65_536
 # enough to classify a value; `extend_truncated_value` reads the rest, and only for secrets.
 _READ_WINDOW_SIZES = (
@@ -54,6 +58,15 @@ def find_value_span(raw: bytes, pos: int, indent: int = 0) -> ValueSpan | None:
             return ValueSpan(opening_quote.end(), closing_offset, quoted=True)
         pos = opening_quote.end()
     return _find_unquoted_value_span(raw, pos)
+
+
+def find_value_start(raw: bytes, pos: int, indent: int) -> int:
+    """Return `pos`, or the start of a value that stands on the next line, indented deeper than its key."""
+    line_break = _LINE_BREAK_PATTERN.match(raw, pos, pos + 400)
+    if line_break is None or len(line_break[1]) <= indent:
+        return pos
+    start = line_break.end()
+    return pos if _NESTED_ENTRY_PATTERN.match(raw, start, start + 400) else start
 
 
 def _find_closing_quote(raw: bytes, pos: int, quote: bytes) -> int:

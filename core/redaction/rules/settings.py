@@ -31,6 +31,7 @@ from interlock.core.redaction.values import (
     find_line_end,
     find_line_start,
     find_value_span,
+    find_value_start,
 )
 
 _SECRET_NAME_PATTERN = rf"[\w.-]*(?:{SECRET_NAME_STEMS})[\w.-]*"
@@ -76,6 +77,8 @@ def _find_secrets_in_assignment(raw: bytes, match: ByteMatch) -> Iterator[Secret
     anchor = _ANCHOR_OR_TAG_PATTERN.match(raw, value_start)
     if anchor and (b"!unsafe" in anchor[0] or _is_first_on_line(raw, line_start_offset, match.start())):
         value_start = anchor.end()
+    line_indent = indent - len(raw[line_start_offset : match.start()].lstrip(b" \t-"))
+    value_start = find_value_start(raw, value_start, line_indent)
     span = find_value_span(raw, value_start, indent)
     if span is None:
         return
@@ -86,7 +89,7 @@ def _find_secrets_in_assignment(raw: bytes, match: ByteMatch) -> Iterator[Secret
         or _is_first_on_line(raw, line_start_offset, match.start())
     )
     starts_line = _is_first_on_line(raw, line_start_offset, match.start()) and raw[
-        match.end() - 1 : match.end()
+        value_start - 1 : value_start
     ] in (b" ", b"\t")
     span = (
         _extend_passphrase_to_line_end(raw, span, name)
@@ -251,7 +254,8 @@ def find_name_value_pair_secrets(raw: bytes) -> Iterator[SecretMatch]:
         name_start = match.start() + parts_match.start(1)
         anchor = _ANCHOR_OR_TAG_PATTERN.match(raw, match.end())
         value_start = anchor.end() if anchor else match.end()
-        span = find_value_span(raw, value_start, max(0, name_start - find_line_start(raw, name_start) - 6))
+        indent = max(0, name_start - find_line_start(raw, name_start) - 6)
+        span = find_value_span(raw, find_value_start(raw, value_start, indent), indent)
         if span is None:
             continue
         span = _skip_auth_scheme_prefix(raw, span)

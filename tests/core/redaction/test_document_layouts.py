@@ -8,6 +8,8 @@ import pytest
 from interlock.core.redaction import Redactor
 
 LAYOUTS = [
+    "db-01:\n  NAME:\n    VALUE\n  port: 5432\n",
+    "NAME: # of db-01\r\n\r\n  VALUE\r\n",
     "db-01\n\nNAME\n:   VALUE\n",
     "| NAME | IPv4 |\n|---|---|\n| VALUE | db-01 |\n",
     "| db-01 | prod | staging |\n|---|---|---|\n| NAME | none | VALUE |\n",
@@ -44,6 +46,22 @@ def test_the_secret_does_not_show(layout, name):
 def test_a_harmless_twin_stays(layout, name, value):
     page = layout.replace("NAME", name).replace("VALUE", value).replace("\r", "")
     assert Redactor().clean_text(page) == page
+
+
+@pytest.mark.parametrize("key", ["password:", "- api_token:", '"secret":', "- name: DB_PASSWORD\n  value:"])
+@pytest.mark.parametrize(
+    "value", ["k8Qz3vTn7Lp2Xw9R", '"k8Qz 3vTn"', "${DB_PASSWORD}", "null", "red fox2 jumps"]
+)
+def test_a_value_below_its_key_is_judged_as_beside_it(key, value):
+    beside, below = (Redactor().clean_text(f"{key}{space}{value}\n") for space in (" ", "\n      "))
+    assert below.split() == beside.split()
+
+
+@pytest.mark.parametrize(
+    "row", ["  secretName: k8s-tls2", "  - db2-creds", "  # Zk8fJ2mQ9xL4", "Zk8fJ2mQ9xL4"]
+)
+def test_a_row_that_is_not_the_value_of_the_key_above_stays(row):
+    assert Redactor().clean_text(f"secret:\n{row}\n") == f"secret:\n{row}\n"
 
 
 def test_the_keys_below_a_password_stay():
