@@ -32,6 +32,7 @@ from interlock.index.ranking.analysis import CountedChunk, IndexedPage
 from interlock.index.ranking.fields import Fields
 from interlock.index.ranking.fusion import RankingFeatures
 from interlock.index.ranking.segment import FileLocation, Segment
+from interlock.index.readers.includes import iter_includes
 
 if TYPE_CHECKING:
     from interlock.index.embedding import Embedder, Vectors
@@ -379,12 +380,14 @@ class Index:
     def _group_top_pages_with_duplicates(self, scores: Scores, allowed_mask: Mask, k: int) -> list[list[int]]:
         """Return the `k` best pages, each with the pages that have the same text.
 
-        Code is never grouped, because the same block in two environments describes two resources.
+        Code is never grouped, because the same block in two environments describes two resources. Nor is a
+        page that includes other files, because the same directive can mean another file in each place.
         """
         groups: dict[str | int, list[int]] = {}
         for number in self._select_top_pages(scores, allowed_mask, k + _DUPLICATE_LOOKAHEAD) if k else ():
             text = "\n".join(chunk.text for chunk in self.pages[number].chunks)
-            groups.setdefault(number if self._code_mask[number] else text, []).append(number)
+            stands_alone = self._code_mask[number] or (text in groups and _has_includes(text))
+            groups.setdefault(number if stands_alone else text, []).append(number)
         return list(groups.values())[:k]
 
     def _select_top_pages(self, scores: Scores, allowed_mask: Mask, max_pages: int) -> list[int]:
@@ -504,3 +507,8 @@ def _build_dense_index(segments: Sequence[Segment]) -> VectorSearch | None:
         for index_segment in segments
     ]
     return dense.DenseIndex(tuple(matrices))
+
+
+def _has_includes(text: str) -> bool:
+    lines = text.split("\n")
+    return any(iter_includes(lines, lambda: lines))

@@ -40,6 +40,18 @@ def test_pages_that_differ_in_one_word_stay_apart_and_equal_ones_name_each_other
     assert groups == [["old/copy.md", "prod/failover.md"], ["staging/failover.md"]]
 
 
+@pytest.mark.parametrize(
+    "directive", ["import Steps from './_steps.mdx';\n\n<Steps />", '{% include "./_steps.mdx" %}']
+)
+def test_equal_pages_that_include_different_steps_stay_apart(load: Load, directive: str) -> None:
+    files: dict[str, str | bytes] = {}
+    for place in ("prod", "staging"):
+        files[f"{place}/failover.mdx"] = f"# Failover\n\n{directive}\n"
+        files[f"{place}/_steps.mdx"] = f"1. Run `pgctl promote --cluster {place}`.\n"
+    groups = [places(hit) for hit in build_keyword_index([load(files)]).search("failover")]
+    assert {"prod/failover.mdx"} in groups and {"staging/failover.mdx"} in groups
+
+
 def test_two_pages_of_one_template_are_two_hits(load: Load) -> None:
     names = ("RulerDown", "QuerierDown")
     index = build_keyword_index([load({f"{name}.md": RUNBOOK.format(name=name) for name in names})])
