@@ -1,4 +1,4 @@
-"""Turns the tabs of Docusaurus and MkDocs into sections, so that alternatives never read as one sequence."""
+"""Turns the tabs of a page into sections, so that alternatives never read as one sequence."""
 
 from __future__ import annotations
 
@@ -10,10 +10,12 @@ from html import unescape
 from interlock.agent.investigation.search import FileLine
 
 _TAB_START_PATTERN = re.compile(
-    r'<Tab(?:Item)?(?: |$)|===[!+]{0,2} "(?P<indented>.*)"$|/{3,}+ tab \| (?P<fenced>.*)'
+    r'<(?i:tab(?:-?item)?)(?:[ >]|$)|===[!+]{0,2} "(?P<indented>.*)"$|/{3,}+ tab \| (?P<fenced>.*)'
 )
-_TAB_END_PATTERN = re.compile(r"</Tab(?:Item)?>$|^ *+/{3,}+$")
-_ATTRIBUTE_PATTERN = re.compile(r"""\b(label|title|value)=\{?(?:"([^"]{0,200})"|'([^']{0,200})')""")
+_TAB_END_PATTERN = re.compile(r"</(?i:tab(?:-?item)?)>$|^ *+/{3,}+$")
+_TEMPLATE_TAG_PATTERN = re.compile(r"\{\{?[<%]-? *+(/|end)? *+(tab[\w-]*+)(.{0,400}?)-?[>%]\}\}?")
+_TAB_GROUP_PATTERN = re.compile(r"</?tab(?:s|pane)\b[^>]*+>")
+_ATTRIBUTE_PATTERN = re.compile(r"""(?:\b(\w{1,40}+)=\{?)?(?:"([^"]{0,200})"|'([^']{0,200})')""")
 _IMPORT_PATTERN = re.compile(r"""import [\w {},]{1,200} from ["']""")
 _HEADING_PATTERN = re.compile(r"(#++) ")
 
@@ -35,6 +37,9 @@ def convert_tabs_to_sections(lines: Iterable[FileLine]) -> Iterator[FileLine]:
     for line in remaining_lines:
         text = line.text
         if not is_code:
+            text = _TEMPLATE_TAG_PATTERN.sub(_convert_template_tag, text)
+            if _TAB_GROUP_PATTERN.fullmatch(text.strip()):
+                continue
             yield from outline.close_indented_tabs(line)
             if start := _TAB_START_PATTERN.match(text.strip()):
                 text = outline.open_tab(start, text, remaining_lines)
@@ -94,8 +99,13 @@ def _measure_indent(text: str) -> int:
     return len(text) - len(text.lstrip())
 
 
+def _convert_template_tag(tag: re.Match[str]) -> str:
+    """A tab is a tag of that name, whichever brackets a site's templates use."""
+    return f"<{'/' if tag[1] else ''}{tag[2]}{tag[3].rstrip()}>"
+
+
 def _read_label(tag: str) -> str:
+    """Return the attribute that is meant for the reader, or else the first one."""
     values = {name: double or single for name, double, single in _ATTRIBUTE_PATTERN.findall(tag)}
-    return unescape(
-        values.get("label") or values.get("title") or values.get("value") or "A tab without a label"
-    )
+    labels = [*map(values.get, ("label", "title", "header", "name", "value")), *values.values()]
+    return unescape(next(filter(None, labels), "A tab without a label"))

@@ -141,6 +141,11 @@ TAB_LAYOUTS = [
     lambda label, body: f"  <TabItem\n    value='{label}'\n  >\n{indent(body, '    ')}\n  </TabItem>",
     lambda label, body: f'=== "{label}"\n\n{indent(body, "    ")}\n',
     lambda label, body: f"/// tab | {label}\n{body}\n///",
+    lambda label, body: f'{{{{% tab name="{label}" %}}}}\n{body}\n{{{{% /tab %}}}}',
+    lambda label, body: (
+        f'{{{{< tabs >}}}}\n{{{{< tab "{label}" >}}}}\n{body}\n{{{{< /tab >}}}}\n{{{{< /tabs >}}}}'
+    ),
+    lambda label, body: f'{{% tab title="{label}" %}}\n{body}\n{{% endtab %}}',
 ]
 
 
