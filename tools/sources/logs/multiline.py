@@ -1,8 +1,8 @@
 """Joins the lines of one record, so that it counts once, however many lines it has.
 
 A record begins with a line that states a time or a level. Below a line with a time, every other line continues the
-record. Where the program writes no times, only indented lines and those of a stack trace do. A line that reports a
-problem never joins a record that reports none, so a crash does not vanish into the line before it.
+record. Where the program writes no times, only indented lines and those of a stack trace do. A crash never joins a
+record of a lower level or another stack trace, and a sentence that repeats the one above it is an event of its own.
 """
 
 from __future__ import annotations
@@ -55,7 +55,7 @@ class MultilineRecord:
         """Append the line if it continues this record, and return whether it was appended."""
         if not can_continue_record(line) or len(self._rows) >= _MAX_ROWS:
             return False
-        if not (self._continues_text(line) or self._continues_trace(line)):
+        if self._is_worse_event(line) or not (self._continues_text(line) or self._continues_trace(line)):
             return False
         if _build_log_stream_key(line) != _build_log_stream_key(self._first_line):
             return False
@@ -73,6 +73,14 @@ class MultilineRecord:
         message = "\n".join([self._first_line.message, *self._rows])
         return replace(self._first_line, level=self._level, message=message, trace_row_count=len(self._rows))
 
+    def _is_worse_event(self, line: LogLine) -> bool:
+        """A warning can quote an exception. A traceback or a panic below it may be the program's end."""
+        if not (_is_problem(self._level) and _is_problem(line.level)):
+            return False
+        if _is_exception_line(line.message) or _TRACE_ROW_PATTERN.match(line.message):
+            return False
+        return not is_level_at_least(self._level, line.level)
+
     def _continues_text(self, line: LogLine) -> bool:
         first_line = self._first_line
         if first_line.at is None or first_line.fields or line.fields or first_line.message.startswith("{"):
@@ -81,7 +89,11 @@ class MultilineRecord:
             return False
         if line.level and _LEVEL_LABEL_PATTERN.match(line.message):
             return not (self._level or self._rows)
-        return _is_problem(self._level) or not _is_problem(line.level)
+        if _is_problem(line.level):
+            begins_trace = line.message.startswith(TRACEBACK_START) or _is_exception_line(line.message)
+            if not _is_problem(self._level) or (begins_trace and any(map(_is_trace_row, self._rows))):
+                return False
+        return not (self._rows and _repeats_sentence(line.message, self._rows[-1]))
 
     def _continues_trace(self, line: LogLine) -> bool:
         text, last_time = line.message, self._last_line.at
@@ -209,6 +221,14 @@ def truncate_stack_trace(line: LogLine) -> LogLine:
     ]
     omitted_note = f"\t({len(remaining_rows) - len(causes)} more rows: a search without a level shows them)"
     return replace(line, message="\n".join([*first_rows, omitted_note, *causes]))
+
+
+def _repeats_sentence(text: str, earlier_text: str) -> bool:
+    """Return whether most words are the same and in the same places. Conditions of a query are no sentences."""
+    if not text[:1].isalpha() or " = " in text or _can_be_in_trace(text):
+        return False
+    words = text.split()
+    return 2 * sum(map(str.__eq__, words, earlier_text.split())) > len(words) > 1
 
 
 def _has_time(text: str) -> bool:

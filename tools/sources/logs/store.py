@@ -41,6 +41,7 @@ from interlock.tools.sources.logs.match import MaySee, can_show_line, match_line
 from interlock.tools.sources.logs.multiline import join_records_newest_first
 from interlock.tools.sources.logs.names import read_concept_value
 from interlock.tools.sources.logs.neighbours import NARROW_GAP, WIDE_GAP
+from interlock.tools.sources.logs.whole_records import StoreSearch, complete_records
 from interlock.tools.sources.logs.windows import format_cut_time
 
 METADATA_CACHE_SECONDS = 300
@@ -213,13 +214,15 @@ def collect_newest_matches(
     max_scanned: int = MAX_SCANNED_LINES,
     remaining_query: LogQuery | None = None,
     extra_filter: Callable[[LogLine], bool] = bool,
+    search_again: StoreSearch | None = None,
 ) -> LogPage:
     """Apply the filters that the store could not apply, and return the newest matching lines.
 
     `source` is the store's name. `pages` supplies lines newest first and is read lazily. `may_see` decides
     which namespaces may be shown. Scanning stops after `max_scanned` lines, and a note then says so.
     `remaining_query` holds the filters to apply, by default the text, regex and level of `query`.
-    `extra_filter` is an additional check on each line.
+    `extra_filter` is an additional check on each line. A store that filters rows by level gives its search as
+    `search_again`.
     """
     remaining_query = remaining_query or replace(query, service="", workload="", namespace="", labels=())
     lines: list[LogLine] = []
@@ -248,7 +251,8 @@ def collect_newest_matches(
 
     scanned_lines = iter_lines_up_to_scan_limit()
     if query.joins_records:
-        scanned_lines = join_records_newest_first(map(parse_store_line, scanned_lines))
+        records = join_records_newest_first(map(parse_store_line, scanned_lines))
+        scanned_lines = complete_records(records, query, may_see, search_again)
     candidates = (
         (line, None if _can_stay_unparsed(line, query) else build_candidate(parse_store_line(line)))
         for line in scanned_lines

@@ -34,9 +34,10 @@ def draw_records(seed, count=12):
     """Return the time, the level and the continuation lines of each record."""
     rng = random.Random(seed)
     start = minutes_ago(30).replace(microsecond=0)
+    first_choices = {"error": 0, "warn": 1, "info": 3}
     levels = rng.choices([*LEVEL_NAMES], k=count)
     return [
-        (start + timedelta(seconds=2 * index), level, rng.choice(CONTINUATIONS[3 * (level == "info") :]))
+        (start + timedelta(seconds=2 * index), level, rng.choice(CONTINUATIONS[first_choices[level] :]))
         for index, level in enumerate(levels)
     ]
 
@@ -72,8 +73,8 @@ def open_log(request, tmp_path, serve, product):
             servers.append(create_replay_server(tree.replay(minutes_ago(0))))
             clusters = {"named": {"prod": {"url": servers[-1].__enter__().url}}}
             return product({}, clusters=clusters), table, {"namespace": "shop"}
-        if request.param == "loki":
-            shelf = STAND_INS["loki"](serve)
+        if request.param in STAND_INS:
+            shelf = STAND_INS[request.param](serve)
             shelf.write([Written(at, row) for at, row in rows])
             return product({"prod": dict(shelf.settings)}, redaction=NO_RIGHT), table, {}
         (tmp_path / "app.log").write_text(text if request.param == "files" else container_text)
@@ -124,12 +125,52 @@ def test_a_secret_stays_hidden_in_a_record_and_across_records(open_log):
 
 
 @pytest.mark.system
-@pytest.mark.parametrize("open_log", ["attachment", "files"], indirect=True)
-def test_a_crash_after_an_ordinary_line_is_an_error_of_its_own(open_log):
+@pytest.mark.parametrize("open_log", ["files", "pods", *STAND_INS], indirect=True)
+def test_a_search_by_level_hides_a_value_that_only_another_row_names(open_log, request):
+    documents = [["password: |", "  {}"], ["password:", "  {}"], ["db:", "  password:", "    {}"]]
+    documents += [["apiVersion: v1", "kind: Secret", "data:", "  dsn: {}"]]
+    rows = []
+    for number, document in enumerate(documents * 4):
+        at = minutes_ago(30 - number)
+        texts = [f"{at:%d-%b-%Y %H:%M:%S} UTC ERROR bad settings", *document, "  ", "retries:", "  left: 3"]
+        secret = f"e0{number:02}{PASSWORD}"
+        rows += [
+            (at + timedelta(milliseconds=index), text.format(secret)) for index, text in enumerate(texts)
+        ]
+    runner, _, scope = open_log(rows)
+    search = runner.call_tool("log_search", {"level": "error", **scope})
+    assert search.data["total"] == 16
+    assert PASSWORD not in f"{search.text} {search.data}"
+    if request.node.callspec.id in ("files", "pods", "loki"):  # in the others, each row has fields of its own
+        assert "left: 3" in str(search.data)
+
+
+@pytest.mark.system
+@pytest.mark.parametrize("open_log", ["attachment", "files", "loki"], indirect=True)
+@pytest.mark.parametrize("level", ["INFO", "WARNING", "ERROR"])
+def test_each_crash_is_an_error_whatever_stands_above_it(open_log, level):
     at = minutes_ago(5)
-    rows = [f"{at:%d-%b-%Y %H:%M:%S} UTC INFO served", *CONTINUATIONS[0] * 2, "plain", "words"]
-    runner, table, _ = open_log([(at, row) for row in rows])
-    assert select_rows(runner, f"SELECT count(*), count(*) FILTER (level = 'error') FROM {table}") == [[5, 2]]
+    rows = [f"{at:%d-%b-%Y %H:%M:%S} UTC {level} served", *CONTINUATIONS[0] * 3]
+    runner, table, scope = open_log(
+        [(at + timedelta(milliseconds=index), row) for index, row in enumerate(rows)]
+    )
+    query = f"SELECT count(*), count(*) FILTER (level = 'error') FROM {table}"
+    assert select_rows(runner, query) == [[3 + (level != "ERROR"), 3]]
+    if scope is not None:
+        assert runner.call_tool("log_search", {"level": "error", **scope}).data["total"] == 3
+
+
+@pytest.mark.system
+@pytest.mark.parametrize("open_log", ["attachment", "files", "loki"], indirect=True)
+@pytest.mark.parametrize("event", ["payment declined", "payment declined for {}", "{0}{0} was declined"])
+def test_events_without_a_time_count_one_each(open_log, event):
+    at = minutes_ago(5)
+    rows = [
+        f"{at:%d-%b-%Y %H:%M:%S} UTC INFO started",
+        *map(event.format, ["ann", "bob", "17", "eve", "kim"]),
+    ]
+    runner, table, _ = open_log([(at + timedelta(milliseconds=index), row) for index, row in enumerate(rows)])
+    assert select_rows(runner, f"SELECT count(*) FROM {table} AND message LIKE '%declined%'") == [[5]]
 
 
 @pytest.mark.system

@@ -124,7 +124,7 @@ class CloudLoggingStore:
         page_size = _PAGE_SIZE if is_filtered_locally else min(_PAGE_SIZE, max(query.limit, 100))
         notes: list[str] = []
         pages = self._iter_line_pages(self._build_filter(query), page_size, notes)
-        page = collect_newest_matches(self._name, pages, query, may_see)
+        page = collect_newest_matches(self._name, pages, query, may_see, search_again=self.search)
         page = replace(page, has_more=page.has_more or bool(notes))
         if query.returns_raw_lines:
             return add_notes_to_page(page, notes)

@@ -101,7 +101,10 @@ class CloudWatchStore:
         lines = [*self._run_insights_query(self._build_insights_query(query, max_lines), start, end)]
         max_scanned = max_lines if needs_local_filtering else MAX_SCANNED_LINES
         return add_notes_to_page(
-            collect_newest_matches(self._name, [lines], query, may_see, max_scanned), notes
+            collect_newest_matches(
+                self._name, [lines], query, may_see, max_scanned, search_again=self.search
+            ),
+            notes,
         )
 
     def check(self) -> str:

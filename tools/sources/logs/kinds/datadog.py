@@ -81,7 +81,12 @@ class DatadogStore:
         notes: list[str] = []
         return add_notes_to_page(
             collect_newest_matches(
-                self._name, self._iter_line_pages(query, notes), query, may_see, _MAX_SCANNED_LINES
+                self._name,
+                self._iter_line_pages(query, notes),
+                query,
+                may_see,
+                _MAX_SCANNED_LINES,
+                search_again=self.search,
             ),
             notes,
         )

@@ -237,6 +237,7 @@ class ElasticStore:
                 choose_scan_limit(query),
                 remaining_query=local_query,
                 extra_filter=lambda line: _matches_expected_origin(line, expected_origin),
+                search_again=self.search,
             ),
             notes,
         )

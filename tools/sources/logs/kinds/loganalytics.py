@@ -81,7 +81,9 @@ class LogAnalyticsStore:
             (page_size, _MAX_PAGE_SIZE),
             notes,
         )
-        return add_notes_to_page(collect_newest_matches(self._name, pages, query, may_see), notes)
+        return add_notes_to_page(
+            collect_newest_matches(self._name, pages, query, may_see, search_again=self.search), notes
+        )
 
     def check(self) -> str:
         """Read the newest line of the last hour, and return a status text."""

@@ -162,6 +162,7 @@ class LokiStore:
                 may_see,
                 choose_scan_limit(query),
                 extra_filter=line_filter,
+                search_again=self.search,
             ),
             notes,
         )

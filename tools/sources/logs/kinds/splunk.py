@@ -86,7 +86,10 @@ class SplunkStore:
         # Splunk also matches a program's own `namespace` field.
         local_query = replace(query, service="", workload="", labels=())
         return add_notes_to_page(
-            collect_newest_matches(self._name, [lines], query, may_see, remaining_query=local_query), notes
+            collect_newest_matches(
+                self._name, [lines], query, may_see, remaining_query=local_query, search_again=self.search
+            ),
+            notes,
         )
 
     def count_lines(self, request: CountRequest, may_see: MaySee | None) -> Iterator[LineCount]:

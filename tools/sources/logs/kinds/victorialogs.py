@@ -109,7 +109,9 @@ class VictoriaStore:
             page_sizes,
             notes,
         )
-        page = collect_newest_matches(self._name, pages, query, may_see, choose_scan_limit(query))
+        page = collect_newest_matches(
+            self._name, pages, query, may_see, choose_scan_limit(query), search_again=self.search
+        )
         return add_notes_to_page(page, notes)
 
     def check(self) -> str:

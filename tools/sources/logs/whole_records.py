@@ -1,0 +1,88 @@
+"""Reads a record again without the store's level filter, which drops some of its rows.
+
+Threat: the filter drops a row such as `password: |` and passes the value below it, which redaction then cannot know.
+Guarantee: under that filter, an indented row that is no stack frame is shown only if the rows above it were read.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Callable, Iterable, Iterator
+from dataclasses import replace
+from datetime import timedelta
+from itertools import pairwise
+
+from interlock.core.errors import InterlockError
+from interlock.core.evidence.gaps import dismiss_failed_read, report_partial_read
+from interlock.tools.sources.logs.backend import LogLine, LogPage, LogQuery
+from interlock.tools.sources.logs.levels import build_level_prefilter_regex, is_level_at_least
+from interlock.tools.sources.logs.match import MaySee, can_show_line
+from interlock.tools.sources.logs.multiline import join_records
+
+StoreSearch = Callable[[LogQuery, MaySee | None], LogPage]
+_MAX_READS, _MAX_READ_LINES = 10, 1_000
+_READ_MARGIN = timedelta(seconds=1)
+_FRAME_PATTERN = re.compile(
+    r'\s++(?:at |File "|from \S+:\d|/\S+\.go:\d|\.\.\. \d|Caused by: |Suppressed: |[~^]++$)'
+)
+_OMITTED_ROWS_NOTE = "indented rows are left out: a search without a level shows them"
+
+
+def complete_records(
+    records: Iterable[LogLine], query: LogQuery, may_see: MaySee | None, search: StoreSearch | None
+) -> Iterator[LogLine]:
+    """Yield each record whole, or without its doubtful rows if it cannot be read again."""
+    if not (search and query.level and build_level_prefilter_regex(query.level)):
+        yield from records
+        return
+    remaining_reads = _MAX_READS
+    for record in records:
+        is_wanted = is_level_at_least(record.level, query.level) and can_show_line(record, may_see)
+        known_rows = _list_known_rows(record)
+        if not is_wanted or len(known_rows) == record.trace_row_count + 1:
+            yield record
+            continue
+        remaining_reads -= 1
+        if remaining_reads >= 0 and (whole_record := _read_record(record, query, may_see, search)):
+            yield whole_record
+            continue
+        if query.has_content_filter or query.take_line:
+            report_partial_read("logs", f"in some records, {_OMITTED_ROWS_NOTE}")
+        message = "\n".join([*known_rows, f"\t({_OMITTED_ROWS_NOTE})"])
+        yield replace(record, message=message, trace_row_count=len(known_rows))
+
+
+def _list_known_rows(record: LogLine) -> list[str]:
+    """List the rows that mean the same whatever stood above them. Python prints a line of code below a frame."""
+    rows = record.message.rsplit("\n", record.trace_row_count)
+    return rows[:1] + [
+        row
+        for row_above, row in pairwise(rows)
+        if not row.startswith((" ", "\t", "-"))
+        or _FRAME_PATTERN.match(row)
+        or row_above.startswith('  File "')
+    ]
+
+
+def _read_record(
+    record: LogLine, query: LogQuery, may_see: MaySee | None, search: StoreSearch
+) -> LogLine | None:
+    if record.at is None:
+        return None
+    nearby_query = replace(
+        query, level="", text="", regex="", whole_words="", line_filter=None, take_line=None, max_scanned=None,
+        start=record.at - timedelta(milliseconds=1), end=record.at + _READ_MARGIN,
+        limit=_MAX_READ_LINES, returns_raw_lines=True,
+    )  # fmt: skip
+    try:
+        nearby_records = join_records(search(nearby_query, may_see).lines)
+    except InterlockError as error:
+        dismiss_failed_read(error)
+        return None
+    return next(
+        (other for other in nearby_records if _identify_record(other) == _identify_record(record)), None
+    )
+
+
+def _identify_record(record: LogLine) -> tuple[object, ...]:
+    return record.at, record.host, record.tags, record.message.partition("\n")[0]
