@@ -73,6 +73,11 @@ def find_runbook(reader: Reader, text: str, names: Collection[str]) -> FoundRunb
     topic_terms = terms.intersection(extract_query_terms(" ".join(select_topic_words(tokenize_text(text)))))
     # A shipped page is general, and a further hit is doubtful, so their titles must fit.
     titled_pages = [page for page in (*team_pages, *pages[:1]) if _fits_title(page, terms, topic_terms)]
+    # Of pages with one title, such as those of two environments, the path decides.
+    titles = [page.title for page in titled_pages]
+    titled_pages.sort(
+        key=lambda page: (titles.index(page.title), -len(terms.intersection(extract_search_terms(page.path))))
+    )
     for page in (*titled_pages, *team_pages[:1]):
         if page.path in text or _matches_clearly(page, terms):
             is_cut = page is not pages[0] and bool(page.omission_facts)

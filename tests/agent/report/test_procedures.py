@@ -57,6 +57,12 @@ def runtime(tmp_path_factory, replay):
     (folder / "pages" / "vault.mdx").write_text(
         "import Open from './_open.mdx';\n\n# Unseal the vault\n\n<Open />\n"
     )
+    for place in ("prod", "staging"):
+        (folder / "pages" / place).mkdir()
+        (folder / "pages" / place / "_steps.mdx").write_text(f"1. Run `pgctl promote --cluster {place}`.\n")
+        (folder / "pages" / place / "replica.mdx").write_text(
+            "import Steps from './_steps.mdx';\n\n# Promote the standby\n\n<Steps />\n"
+        )
     migrated(folder / "state")
     with opened(folder, replay, knowledge=[folder / "pages"]) as opened_runtime:
         yield opened_runtime
@@ -170,6 +176,13 @@ def test_an_imported_page_stands_where_its_tag_does(runtime):
     assert "bao operator open" in parts and "import Open" not in parts
     excerpt = runtime.call_tool("runbook_read", {"path": "vault.mdx", "start_line": 5})
     assert "_open.mdx:1 1. Run" in excerpt.text
+
+
+@pytest.mark.parametrize("place", ["prod", "staging"])
+def test_of_pages_with_one_title_the_one_in_the_named_folder_is_quoted(runtime, place):
+    assert f"--cluster {place}" in str(
+        answered(runtime, f"how do I promote the standby in {place}?")["parts"]
+    )
 
 
 def test_only_a_shipped_runbook_says_that_it_is_generic(runtime):
