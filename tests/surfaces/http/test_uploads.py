@@ -111,5 +111,5 @@ def test_the_page_attaches_a_file_and_says_why_it_refuses_another(service, brows
     tab.until("document.body.innerText.includes('Remove costs.csv')")
     tab.type("add up this file")
     tab.press("Enter")
-    assert "the sum is exact" in tab.until("document.querySelector('#newest')?.innerText")
+    tab.until("document.querySelector('#newest').innerText.includes('the sum is exact')")
     assert "Remove costs.csv" not in tab.text()

@@ -152,6 +152,7 @@ def test_files_of_one_name_and_their_stopped_question_reach_the_next_question(br
     assert "Attached: 1/costs.csv, 2/costs.csv" in tab.text()
     ask_question(tab, "sorry, I meant prod")
     wait_for_text(tab, "both files count")
+    tab.until(IS_IDLE)
     requests = (json.dumps(request["messages"]) for request in replicas.model.requests)
     assert "add these up slowly for staging" in next(text for text in requests if "I meant prod" in text)
 
@@ -196,6 +197,7 @@ def split(tmp_path_factory):
 
 
 def test_both_services_follow_a_change_to_its_end_and_keep_a_typed_reason(browser, split):
+    split.sign_in("ana").close()
     change = split.request_change("ana")
     tabs = []
     for name, url in (("ana", split.chat_url), ("cy", split.approvals_url), ("cy", split.approvals_url)):

@@ -72,7 +72,7 @@ def test_from_the_chart_to_a_request_and_its_rehearsed_approval(visit, service):
     assert "None of this happened" in approval.text()
     assert change_client.get_redacted_change(change.id).decisions == ()
     assert (
-        "Nothing among" in visit("/changes?q=gateway").text()
+        "No changes match" in visit("/changes?q=gateway").text()
         and "roll back" in visit("/changes?q=acquirer").text()
     )
 
