@@ -519,6 +519,16 @@ class ChangeClient(ChangeViewer):
             return self.leave_change(principal, change_id, note=note)
         return self.withdraw_change(principal, change_id, note=note, stops_run=stops_run)
 
+    def can_be_cancelled(self, change: Change) -> bool:
+        """Return whether the change is open or runs in steps, is no return, and nobody has cancelled it yet."""
+        row, _ = self._change_store.get(change.id)
+        has_steps_left = row.state == "CLAIMED" and row.plan is not None and not row.cancelled_by
+        return (
+            (change.is_open or has_steps_left)
+            and change.action != END_ACTION
+            and not self.is_change_withdrawn(change)
+        )
+
     def can_only_leave(self, principal: Principal, change: Change) -> bool:
         """Return whether the principal's Cancel leaves the change open for the others."""
         row, _ = self._change_store.get(change.id)

@@ -85,7 +85,13 @@ class ChangeViewer(ChangeReader):
         require_change_reader(self._get_policy(), principal, row)
 
     def list_visible_changes(
-        self, principal: Principal, *, states: Collection[State] = (), limit: int = 50, conversation: str = ""
+        self,
+        principal: Principal,
+        *,
+        states: Collection[State] = (),
+        limit: int = 50,
+        conversation: str = "",
+        before: str = "",
     ) -> Sequence[Change]:
         """Return those of the newest `limit` changes that the principal may see, newest first.
 
@@ -104,7 +110,7 @@ class ChangeViewer(ChangeReader):
                 return False
 
         rows = self._change_store.list_changes_in_states(
-            states, limit=max(limit, 1), accept=is_visible, conversation=conversation
+            states, limit=max(limit, 1), accept=is_visible, conversation=conversation, before=before
         )
         read_change = self._change_store.follow_join if conversation else self._change_store.get
         changes: dict[str, Change] = {}

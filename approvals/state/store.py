@@ -484,8 +484,9 @@ class ChangeStore:
         limit: int | None = 1_000,
         accept: Callable[[ChangeRow], bool] = lambda _: True,
         conversation: str = "",
+        before: str = "",
     ) -> list[ChangeRow]:
-        """Return the changes that are in one of `states`, newest first.
+        """Return the changes that are in one of `states`, newest first, from after the change `before`.
 
         An empty `states` selects all changes. Rows that cannot be parsed, or that `accept` rejects, are
         skipped and do not count toward the limit.
@@ -493,6 +494,12 @@ class ChangeStore:
         query = select(change).order_by(change.c.requested_at.desc(), change.c.id)
         query = query.where(change.c.state.in_(states)) if states else query
         query = query.where(change.c.conversation == conversation) if conversation else query
+        if before:
+            last_time = (
+                select(change.c.requested_at).where(change.c.id == before).correlate(None).scalar_subquery()
+            )
+            is_later_id = (change.c.requested_at == last_time) & (change.c.id > before)
+            query = query.where((change.c.requested_at < last_time) | is_later_id)
         with self.store.read() as connection:
             # Read page by page, because invalid rows must not count toward the limit. Anyone who can insert
             # rows can add any number of them.

@@ -83,6 +83,20 @@ def build_change_csrf_subject(change: Change) -> str:
     return f"{change.id} {change.digest}"
 
 
+def require_scope(caller: Caller, scope: str) -> None:
+    if not caller.has_scope(scope):
+        raise PolicyDenied(f"this token is not good for this: it lacks the scope {scope}", rule="token-scope")
+
+
+def require_permission_to_halt(auth: AuthSetup, caller: Caller) -> None:
+    if not auth.roles.can_halt_changes(caller):
+        raise PolicyDenied(
+            f"nobody vouches for {caller.identity.alias}",
+            rule="unmapped",
+            hint="add the person to identity.people, or use `interlock halt`",
+        )
+
+
 class ChangesApi:
     """The routes for changes under `/api/v1`."""
 
@@ -198,12 +212,7 @@ class ChangesApi:
             caller = await self._authenticate_with_scope(request, "request")
             self._require_session_csrf_token(request, caller, HALT_CSRF_SUBJECT)
             workflow = self._backends.require_approval_workflow()
-            if not await run_in_threadpool(self._auth.roles.can_halt_changes, caller):
-                raise PolicyDenied(
-                    f"nobody vouches for {caller.identity.alias}",
-                    rule="unmapped",
-                    hint="add the person to identity.people, or use `interlock halt`",
-                )
+            await run_in_threadpool(require_permission_to_halt, self._auth, caller)
             await run_in_threadpool(workflow.halt_all_changes, caller.principal, body.reason)
             return {"halted": await self._read_halt_reason()}
 
@@ -216,10 +225,7 @@ class ChangesApi:
 
     async def _authenticate_with_scope(self, request: Request, scope: str) -> Caller:
         caller = await run_in_threadpool(self._auth.authenticator.authenticate_request, request)
-        if not caller.has_scope(scope):
-            raise PolicyDenied(
-                f"this token is not good for this: it lacks the scope {scope}", rule="token-scope"
-            )
+        require_scope(caller, scope)
         return caller
 
     async def _authenticate_approver(self, request: Request, csrf_subject: str) -> Approver:

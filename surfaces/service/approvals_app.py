@@ -42,7 +42,6 @@ from interlock.surfaces.http.change_backends import ChangeBackends
 from interlock.surfaces.http.changes import ChangesApi
 from interlock.surfaces.http.metrics import ServiceMetrics
 from interlock.surfaces.http.outage import OutageGate
-from interlock.surfaces.http.pages.change import render_advice_link
 from interlock.surfaces.http.pages.errors import ErrorPages
 from interlock.surfaces.http.pages.navigation import APPROVALS_NAV_ITEMS, CHANGES_NAV, Site
 from interlock.surfaces.http.pages.routes import ChangePages
@@ -115,13 +114,12 @@ def create_approvals_app(
     add_json_error_handlers(app)
     backends = ChangeBackends(approvals.change_client, approvals.workflow)
     app.include_router(ChangesApi(backends, auth).build_router())
-    render_advice = partial(render_advice_link, serve_settings.advice_url)
     load_present_state = partial(load_unrestricted_state, store, settings.get_section(PolicySettings))
     change_pages = ChangePages(
         backends,
         auth,
         Site(APPROVALS_NAV_ITEMS),
-        render_advice=render_advice,
+        chat_url=serve_settings.advice_url,
         load_present_state=load_present_state,
     )
     app.include_router(change_pages.build_router())

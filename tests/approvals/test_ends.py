@@ -399,7 +399,9 @@ def test_an_object_that_a_hub_tracks_by_label_is_refused(gate):
 
 def test_the_page_shows_the_return_and_then_its_buttons(gate):
     change = gate.request_until(SCALE_UP)
-    view = ChangePageView(Site((CHAT_NAV,)), change.requested_at, csrf="token")
+    view = ChangePageView(
+        Site((CHAT_NAV,)), change.requested_at, refusals=dict.fromkeys(("end", "keep", "undo"))
+    )
     assert "<del>3</del> -&gt; <ins>2</ins>" in render_change_page(change, [], view)
     page = render_change_page(gate.run_change(change), [], view)
     assert f"{change.id}/end" in page and f"{change.id}/keep" in page and "/undo" not in page
@@ -606,7 +608,9 @@ def test_an_undo_that_would_overwrite_a_colleagues_value_says_so(gate, is_edited
     halt_changes(gate)
     gate.wait(hours=2)
     assert ("undo would overwrite" in gate.list_notices(change)[-1]) is is_edited
-    view = ChangePageView(Site((CHAT_NAV,)), change.requested_at, csrf="token")
+    view = ChangePageView(
+        Site((CHAT_NAV,)), change.requested_at, refusals=dict.fromkeys(("end", "keep", "undo"))
+    )
     undo_form = render_change_page(gate.reload(change), [], view).split("/undo")[1].split("</form>")[0]
     assert ("undo would overwrite" in undo_form) is is_edited
 

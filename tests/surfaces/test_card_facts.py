@@ -46,7 +46,7 @@ def request_action(action):
 
 def read_page(change, present_state):
     view = ChangePageView(
-        Site(APPROVALS_NAV_ITEMS), change.requested_at, csrf="token", present_state=present_state
+        Site(APPROVALS_NAV_ITEMS), change.requested_at, refusals={"approve": None}, present_state=present_state
     )
     markup = render_change_page(change, [], view).partition("</h1>")
     return html.unescape(re.sub("<[^>]*>", "", markup[2] + markup[0].rpartition("<h1")[2]))
@@ -107,4 +107,5 @@ def test_every_route_shows_each_fact_and_says_first_that_the_trouble_has_ended(a
         assert message.count(state.text) == message.count(f"{change.expires_at:%H:%M} UTC (") == 1
         assert message.startswith(state.text) == has_ended
         assert page.startswith(state.text)
-        assert f"Approve: {describe_requested_action(change)[:12]}" in page
+        label = "Approve the undo" if change.undoes else f"Approve: {describe_requested_action(change)[:12]}"
+        assert label in page

@@ -9,6 +9,7 @@ The requester's text is quoted outside the card, because it may be wrong or writ
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
+from dataclasses import replace
 from urllib.parse import quote
 
 from pydantic import JsonValue
@@ -16,17 +17,28 @@ from pydantic import JsonValue
 from interlock.approvals.framework.action import CODE_NOT_CHECKED_NOTE
 from interlock.approvals.state.card import Card
 from interlock.approvals.state.card_findings import format_finding
-from interlock.approvals.state.changes import NOT_WORKING_NOTE, Change, Outcome
+from interlock.approvals.state.changes import Change, Outcome
+from interlock.approvals.state.states import TransitionNotAllowed
+from interlock.core.errors import PolicyDenied, Unauthenticated
 from interlock.core.text.excerpts import shorten_middle
 from interlock.core.text.invisible_chars import escape_invisible_chars
+from interlock.core.text.wording import capitalize_sentence
 from interlock.surfaces.change_differences import Difference
 from interlock.surfaces.change_json import format_request_command
-from interlock.surfaces.change_summary import RequestSummary, summarize_request
+from interlock.surfaces.change_summary import RequestSummary, describe_requested_action, summarize_request
 from interlock.surfaces.http.pages.change_preview import render_change_preview
 from interlock.surfaces.http.pages.change_progress import (
     can_still_move,
+    get_state_label,
     is_in_progress,
-    render_change_progress,
+)
+from interlock.surfaces.http.pages.change_story import (
+    list_next_requests,
+    list_undo_warnings,
+    render_change_history,
+    render_change_link,
+    render_change_story,
+    render_next_request_forms,
 )
 from interlock.surfaces.http.pages.forms import (
     ChangePageView,
@@ -49,30 +61,7 @@ from interlock.surfaces.http.pages.rehearsal import render_rehearsed_approval
 
 _MAX_STATE_LENGTH = 400
 _ARROW = " -> "
-STATE_DESCRIPTIONS: Mapping[str, str] = {
-    "REQUESTED": "requested, not previewed yet",
-    "PROPOSED": "waits for a decision",
-    "APPROVED": "approved, about to be made",
-    "CLAIMED": "being made now",
-    "SUCCEEDED": "applied, and read back",
-    "FAILED": "failed",
-    "OUTCOME_UNKNOWN": "its outcome is not known",
-    "DENIED": "denied",
-    "EXPIRED": "expired",
-    "REVOKED": "cancelled",
-    "STALE": "void: the object is no longer what was previewed",
-}
-
-
-def describe_change_state(change: Change) -> str:
-    """Describe the state of a change.
-
-    A change that was applied but does not work gets its own text, because "failed" would hide that it is
-    still in place.
-    """
-    if change.has_lost_job:
-        return "made, and its result is not known"
-    return NOT_WORKING_NOTE if change.note == NOT_WORKING_NOTE else STATE_DESCRIPTIONS[change.state]
+_MAX_TITLE_LENGTH = 110
 
 
 def render_change_page(
@@ -83,54 +72,58 @@ def render_change_page(
     The page shows what the change does, the diff, the team's notes, the reason, the impact, and then the other
     details. The decision form comes last and stays visible.
     """
-    summary = summarize_request(change, view.site.names)
-    forms = (
-        render_settle_form(change, view),
-        render_review_section(change, view),
-        render_revoke_form(change, view) if change.state != "REQUESTED" else EMPTY_HTML,
-        EMPTY_HTML if view.is_rehearsed else render_decision_section(change, view),
-    )
+    names = view.site.names
+    summary = replace(summarize_request(change, names), prefix="")
+    title = _format_title(change, summary, view.original)
     should_follow = can_still_move(change) and not (view.problem or view.is_rehearsed)
     awaits_decision = change.state == "PROPOSED"
-    cap_warning = change.format_cap_warning()
-    standing = join_html(
-        [
-            render_change_progress(change),
-            _render_state_line(change, view),
-            render_tag("p", change.note, class_="note") if change.note else None,
-            render_tag("p", cap_warning, class_="note warning") if cap_warning else None,
-            render_tag("p", change.ending.format_status(), class_="note") if change.ending else None,
-            _render_remaining_approvers(change, view),
-        ]
+    deadline = (
+        join_html([", until ", view.render_local_time(change.card.expires_at)]) if change.card else None
+    )
+    story = render_change_story(change, names, deadline if awaits_decision else None)
+    undo_warnings = (
+        list_undo_warnings(change, view.original)
+        if view.original and change.undoes and change.is_open
+        else []
     )
     return render_page(
-        summary.lead or summary.sentence,
+        title,
+        *(render_tag("p", text, class_="note warning") for text in undo_warnings),
         _render_present_state(view),
         render_tag(
-            "p", f"{summary.sentence} · " if summary.lead else None, summary.target, class_="requester"
+            "p",
+            None if title == summary.sentence else f"{summary.sentence} · ",
+            summary.target,
+            class_="requester",
         ),
-        _render_problem_alert(view),
+        _render_problem_alert(change, view),
         render_tag("p", change.night_approval.format_status(), class_="mark")
         if change.night_approval
         else None,
         render_rehearsed_approval(change.card) if view.is_rehearsed and change.card else None,
-        None if awaits_decision else standing,
-        render_section("What followed", render_follow_up_list(change)) if change.follow_up else None,
-        render_next_request_form(change) if CHAT_NAV in view.site.nav_items else None,
+        None if awaits_decision else story,
+        _render_next_requests(change, view),
+        render_settle_form(change, view),
         _render_execution_outcome(change.outcome, is_demo=view.site.is_demo) if change.outcome else None,
-        _render_approval_card(change.card, summary)
+        _render_approval_card(change.card, summary, title)
         if change.card
         else _render_request_without_preview(change, view),
+        render_change_link("It takes back ", view.original.id, "an earlier change")
+        if view.original
+        else None,
         view.advice,
+        _render_advice_link(change, view),
         _render_team_notes(view),
         view.finding,
         _render_requester_reason(change),
-        render_section("Status", standing) if awaits_decision else None,
+        render_section("Status", story) if awaits_decision else None,
+        render_revoke_form(change, view),
+        render_review_section(change, view),
         _render_card_details(change.card, view) if change.card else None,
         _render_decisions_table(change, view),
-        render_section("History", _render_change_history(history, view)),
+        render_section("History", render_change_history(history, names, view.now)),
         _render_onward_links(change, view),
-        *forms,
+        None if view.is_rehearsed else render_decision_section(change, view),
         site=view.site,
         viewer_id=view.viewer_id,
         current_nav_item=CHANGES_NAV,
@@ -140,15 +133,34 @@ def render_change_page(
     )
 
 
-def render_advice_link(chat_url: str, _viewer: object, change: Change) -> Html:
+def _format_title(change: Change, summary: RequestSummary, original: Change | None) -> str:
+    """Return a title that leaves room for the place and the diff on a phone. The card has a longer finding whole."""
+    title = summary.lead or summary.sentence
+    if change.undoes or change.action == "end-change":
+        subject = f"“{describe_requested_action(original)}”" if original else "an earlier change"
+        title = f"{'Undo' if change.undoes else 'Return'} of {subject}"
+    return title if title == summary.sentence else shorten_middle(title, _MAX_TITLE_LENGTH)
+
+
+def _render_next_requests(change: Change, view: ChangePageView) -> Html:
+    """Only the chat service takes these requests, because it follows what comes of them."""
+    if CHAT_NAV in view.site.nav_items:
+        return render_next_request_forms(change, view.working_buttons)
+    links = [
+        render_tag("a", f"{label}, in the chat", href=view.chat_page_url, class_="button")
+        for route, label in list_next_requests(change).items()
+        if route in view.working_buttons and view.chat_page_url
+    ]
+    return render_tag("p", *links, class_="tools") if links else EMPTY_HTML
+
+
+def _render_advice_link(change: Change, view: ChangePageView) -> Html:
     """Link to the chat service, which alone can tell who may read the advice and a hidden reason."""
-    if not chat_url or (change.state != "PROPOSED" and not change.is_reason_hidden):
+    if not view.chat_page_url or (change.state != "PROPOSED" and not change.is_reason_hidden):
         return EMPTY_HTML
-    url = f"{chat_url.rstrip('/')}/changes/{quote(change.id)}"
     subject = "the reason, the second opinion" if change.is_reason_hidden else "the second opinion"
-    return render_tag(
-        "p", render_tag("a", f"Read {subject}, the evidence and the whole objects", href=url), class_="note"
-    )
+    link = render_tag("a", f"Read {subject}, the evidence and the whole objects", href=view.chat_page_url)
+    return render_tag("p", link, class_="note")
 
 
 def _render_present_state(view: ChangePageView) -> Html:
@@ -161,20 +173,6 @@ def _render_present_state(view: ChangePageView) -> Html:
     return render_tag("p", text, origin, class_="note warning" if state.has_ended else "note")
 
 
-def _render_remaining_approvers(change: Change, view: ChangePageView) -> Html:
-    if change.approvers is None:
-        return EMPTY_HTML
-    people = change.approvers.format_names(view.site.names)
-    shortage = change.approvers.shortage
-    return join_html(
-        [
-            render_tag("p", shortage, class_="note warning") if shortage else None,
-            render_tag("p", change.owner_notice, class_="note warning") if change.owner_notice else None,
-            render_tag("p", f"Can still approve: {people}") if people else None,
-        ]
-    )
-
-
 def _render_onward_links(change: Change, view: ChangePageView) -> Html:
     links = []
     if is_in_progress(change):
@@ -183,67 +181,37 @@ def _render_onward_links(change: Change, view: ChangePageView) -> Html:
         links.append(
             render_tag("a", "Open the conversation", href=f"/conversations/{quote(change.conversation)}")
         )
-    return render_tag("p", *links, class_="tools") if links else EMPTY_HTML
+    if view.chat_page_url:
+        links.append(render_tag("a", "Open it in the chat", href=view.chat_page_url))
+    if view.external_decision_url:
+        links.append(render_tag("a", "Open it in the approvals service", href=view.external_decision_url))
+    return render_tag("p", *links, render_tag("a", "All changes", href="/changes"), class_="tools")
 
 
-def render_follow_up_list(change: Change) -> Html:
-    """Render the list of events after the execution, and of the results that are still awaited."""
-    if change.follow_up is None:
+def _render_problem_alert(change: Change, view: ChangePageView) -> Html:
+    """Render why a press failed. Its text stays here if its form is gone, and `times.js` carries it over a sign-in."""
+    if view.problem is None:
         return EMPTY_HTML
-    return render_bullet_list(change.follow_up.format_lines(change.requested_at))
-
-
-def render_next_request_form(change: Change) -> Html:
-    """Render the button that requests the undo of a finished change, or a stale change again.
-
-    Render nothing for other changes. The chat service handles the button's route.
-    """
-    if change.can_be_requested_again:
-        button = render_tag("button", "Request again", type="submit")
-        return render_tag("form", button, method="post", action=f"/changes/{quote(change.id)}/again")
-    if change.awaits_end:
-        return join_html(
+    message, hint = view.describe_error(view.problem), view.problem.hint
+    if isinstance(view.problem, TransitionNotAllowed):
+        message, hint = f"This came too late. The change's state is now: {get_state_label(change)}.", None
+    parts = [render_tag("p", f"Rule: {view.problem.rule}", class_="soft")] if isinstance(view.problem, PolicyDenied) else []
+    needs_sign_in = isinstance(view.problem, Unauthenticated) and view.sign_in_url
+    if view.entered_reason and (needs_sign_in or not view.has_form(view.failed_route)):
+        path = f"/changes/{quote(change.id)}/{view.failed_route}"
+        parts.append(render_tag("label", "What you typed is kept", for_="kept"))
+        parts.append(
             render_tag(
-                "form",
-                render_tag("button", label, type="submit"),
-                method="post",
-                action=f"/changes/{quote(change.id)}/{route}",
+                "textarea", view.entered_reason, id="kept", name="reason", readonly=True, data_for=path
             )
-            for route, label in (("end", "End it now"), ("keep", "Request to keep it"))
-            if route == "end" or change.can_be_kept_for_good
         )
-    if not change.can_request_undo:
-        return EMPTY_HTML
-    button = render_tag("button", "Request the undo", type="submit")
-    warning = change.ending.undo_warning if change.ending else ""
-    content = join_html([render_tag("p", warning, class_="note warning") if warning else None, button])
-    return render_tag("form", content, method="post", action=f"/changes/{quote(change.id)}/undo")
+    if needs_sign_in:
+        parts.append(render_tag("p", render_tag("a", "Sign in again", href=view.sign_in_url)))
+    return render_error_alert(message, hint and capitalize_sentence(hint), *parts)
 
 
-def _render_problem_alert(view: ChangePageView) -> Html:
-    if not view.problem:
-        return EMPTY_HTML
-    sign_in_link = (
-        render_tag("p", render_tag("a", "Sign in again", href=view.sign_in_url)) if view.sign_in_url else None
-    )
-    return render_error_alert(view.problem, view.hint, sign_in_link)
-
-
-def _render_state_line(change: Change, view: ChangePageView) -> Html:
-    """Render the state of a change and, while it awaits a decision, the deadline."""
-    awaits_decision = change.card is not None and change.state == "PROPOSED"
-    deadline = (
-        join_html([", until ", view.render_local_time(change.card.expires_at)])
-        if change.card and awaits_decision
-        else None
-    )
-    state_label = render_tag("strong", change.state.replace("_", " "))
-    return render_tag(
-        "p", state_label, f": {describe_change_state(change)}", deadline, role="status", class_="standing"
-    )
-
-
-def _render_approval_card(card: Card, summary: RequestSummary) -> Html:
+def _render_approval_card(card: Card, summary: RequestSummary, title: str) -> Html:
+    findings = summary.findings[1:] if title == summary.lead else summary.findings
     badges = (
         ("BREAK GLASS", card.break_glass),
         ("One person alone may decide this (approvals.solo)", card.solo),
@@ -257,13 +225,17 @@ def _render_approval_card(card: Card, summary: RequestSummary) -> Html:
             for text, applies in badges
             if applies
         ),
-        *(
-            render_tag("p", format_finding(finding), class_="note warning" if finding.is_harm else "note")
-            for finding in summary.findings[1:]
-        ),
-        *(render_tag("p", text, class_="note warning") for text in card.other_warnings),
         render_tag("h2", "What changes", id="card"),
         _render_differences(card, summary),
+        render_tag(
+            "div",
+            *(
+                render_tag("p", format_finding(finding), class_="note warning" if finding.is_harm else "note")
+                for finding in findings
+            ),
+            *(render_tag("p", text, class_="note warning") for text in card.other_warnings),
+            id="warnings",
+        ),
         _render_return(card),
         class_="card",
         aria_labelledby="card",
@@ -410,7 +382,7 @@ def _render_decisions_table(change: Change, view: ChangePageView) -> Html:
         for decision in change.decisions
     ]
     if not rows:
-        return render_section("Decisions", render_tag("p", "Nobody has decided yet."))
+        return render_section("Decisions", render_tag("p", "Nobody has decided yet.") if change.is_open else None)
     column_titles = ("Who", "Verdict", "Reason", "Over", "When")
     table_head = render_tag(
         "thead",
@@ -433,16 +405,3 @@ def _render_execution_outcome(outcome: Outcome, *, is_demo: bool) -> Html:
             ("To undo", render_tag("code", undo_command) if undo_command else None),
         ),
     )
-
-
-def _render_change_history(events: Sequence[Mapping[str, JsonValue]], view: ChangePageView) -> Html:
-    rows = [
-        render_tag(
-            "li",
-            view.render_local_time(str(event["at"]), "%H:%M:%S"),
-            f": {event['event']} by {view.site.names.format_name(str(event['principal']))}, now {event['state']}",
-            f" ({event['note']})" if event.get("note") else None,
-        )
-        for event in events
-    ]
-    return render_tag("ol", *rows) if rows else EMPTY_HTML

@@ -2,27 +2,36 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+import sys
+from collections.abc import Iterable
+from dataclasses import replace
 from datetime import datetime
+from typing import TYPE_CHECKING
 from urllib.parse import quote
 
 from interlock.approvals.state.changes import Change
+from interlock.approvals.state.states import OPEN_STATES, STATES, State
 from interlock.core.identity.display_names import DisplayNames
 from interlock.surfaces.change_json import ENABLE_CHANGES_HINT
 from interlock.surfaces.change_summary import summarize_request
-from interlock.surfaces.http.pages.change import describe_change_state
-from interlock.surfaces.http.pages.change_progress import get_state_label, render_state_pill
-from interlock.surfaces.http.pages.filters import ListFilter
+from interlock.surfaces.http.pages.change_progress import STATE_LABELS, get_state_label, render_state_pill
+from interlock.surfaces.http.pages.change_story import describe_change_state
+from interlock.surfaces.http.pages.filters import PAGE_SIZE, ListFilter
 from interlock.surfaces.http.pages.html import Html, render_tag
 from interlock.surfaces.http.pages.layout import (
     render_backticks_as_code,
-    render_error_alert,
     render_page,
     render_section,
 )
 from interlock.surfaces.http.pages.navigation import CHANGES_NAV, Site
 from interlock.surfaces.http.pages.times import format_utc_time, render_time_element
 
+if TYPE_CHECKING:
+    from interlock.approvals.client import ChangeClient
+    from interlock.core.identity import Principal
+
+MAX_SEARCHED_CHANGES = 500
+_UNFINISHED_STATES: frozenset[State] = frozenset({*OPEN_STATES, "CLAIMED", "OUTCOME_UNKNOWN"})
 NO_OPEN_CHANGES_TEXT = "No change waits for a decision."
 NO_ENDED_CHANGES_TEXT = (
     "Nothing was changed yet. Changes are requested in the chat, or with `interlock request`."
@@ -30,44 +39,65 @@ NO_ENDED_CHANGES_TEXT = (
 
 
 def render_change_list_page(
-    changes: Sequence[Change],
+    change_client: ChangeClient,
+    viewer: Principal,
     list_filter: ListFilter,
     *,
     site: Site,
-    viewer_id: str,
-    halt_reason: str | None,
+    halt_section: Html,
     now: datetime,
 ) -> str:
-    """Render the changes that match the filter, with the open ones first and the ended ones after them."""
-    matches = [change for change in changes if _matches_filter(change, list_filter, site.names)]
-    open_changes = [
-        change for change in matches if change.is_open or change.state in ("CLAIMED", "OUTCOME_UNKNOWN")
-    ]
-    unreviewed_changes = [change for change in matches if change.awaits_review and change not in open_changes]
-    ended_changes = [change for change in matches if change not in (*open_changes, *unreviewed_changes)]
+    """Render all matching changes that wait for somebody, and then one page of the ended ones."""
+
+    def select_matches(changes: Iterable[Change]) -> list[Change]:
+        return [change for change in changes if _matches_filter(change, list_filter, site.names)]
+
+    open_changes = unreviewed_changes = []
+    if not list_filter.before:
+        open_changes = select_matches(
+            change_client.list_visible_changes(viewer, states=_UNFINISHED_STATES, limit=sys.maxsize)
+        )
+        unreviewed_changes = select_matches(reversed(change_client.list_unreviewed_changes(viewer)))
+    limit = MAX_SEARCHED_CHANGES if list_filter.is_active else PAGE_SIZE + 1
+    ended_states = set(STATES).difference(_UNFINISHED_STATES)
+    searched_changes = change_client.list_visible_changes(
+        viewer, states=ended_states, limit=limit, before=list_filter.before
+    )
+    matches = select_matches(searched_changes)
+    ended_changes, page_links = list_filter.take_page(CHANGES_NAV.path, matches, lambda change: change.id)
+    if len(searched_changes) == limit and len(matches) <= PAGE_SIZE:
+        older_url = list_filter.build_url(CHANGES_NAV.path, before=searched_changes[-1].id)
+        page_links += render_tag(
+            "p",
+            f"{limit} ended changes were searched. ",
+            render_tag("a", "Search older ones", href=older_url),
+        )
     sections = []
-    for title, section_changes, empty_text in (
+    for title, changes, empty_text in (
         ("Open", open_changes, NO_OPEN_CHANGES_TEXT),
-        ("Approved alone, and not reviewed yet", unreviewed_changes, ""),
-        ("Ended", ended_changes, NO_ENDED_CHANGES_TEXT),
+        (
+            "Approved alone, and not reviewed yet",
+            [change for change in unreviewed_changes if change.state in ended_states],
+            "",
+        ),
+        ("Ended", [change for change in ended_changes if not change.awaits_review], NO_ENDED_CHANGES_TEXT),
     ):
-        if section_changes:
-            rows = (_render_change_list_item(change, site.names, now) for change in section_changes)
+        if changes:
+            rows = (_render_change_list_item(change, site.names, now) for change in changes)
             sections.append(render_section(title, render_tag("ul", *rows, class_="earlier")))
-        elif empty_text and not list_filter.is_active:
+        elif empty_text and not (list_filter.is_active or list_filter.before):
             sections.append(
                 render_section(title, render_tag("p", render_backticks_as_code(empty_text), class_="soft"))
             )
-    states = sorted({get_state_label(change) for change in changes})
+    has_rows = open_changes or searched_changes or list_filter.is_active
     return render_page(
         "Changes",
-        render_error_alert(f"Changes are halted: {halt_reason}", "`interlock resume` lets them go on")
-        if halt_reason
-        else None,
-        list_filter.render_form(CHANGES_NAV.path, "changes", state=states) if changes else None,
+        halt_section,
+        list_filter.render_form(CHANGES_NAV.path, "changes", state=STATE_LABELS) if has_rows else None,
         *(sections or [list_filter.render_no_match_note(CHANGES_NAV.path, "changes")]),
+        page_links,
         site=site,
-        viewer_id=viewer_id,
+        viewer_id=viewer.id,
         current_nav_item=CHANGES_NAV,
         include_time_script=True,
     )
@@ -113,10 +143,11 @@ def _matches_filter(change: Change, list_filter: ListFilter, names: DisplayNames
 
 def _render_change_list_item(change: Change, names: DisplayNames, now: datetime) -> Html:
     summary = summarize_request(change, names)
+    headline = f"Undo: {replace(summary, prefix='').headline}" if change.undoes else summary.headline
     return render_tag(
         "li",
         render_state_pill(change),
-        render_tag("a", summary.headline, href=f"/changes/{quote(change.id)}"),
+        render_tag("a", headline, href=f"/changes/{quote(change.id)}"),
         render_time_element(change.requested_at, format_utc_time(change.requested_at, now)),
-        render_tag("p", f"{summary.target} · {describe_change_state(change)}"),
+        render_tag("p", " · ".join(filter(None, (summary.target, describe_change_state(change))))),
     )

@@ -16,13 +16,14 @@ _END_LABELS = {
     "FAILED": "Failed",
     "OUTCOME_UNKNOWN": "Outcome unknown",
 }
+STATE_LABELS = (*_WAITING_LABELS.values(), "Applied", "Undone", "Refused", *_END_LABELS.values())
 _LABEL_BY_BAD_STAGE = {"not_helped": "Did not help", "unknown": "Effect unknown", "closed": "Closed"}
 _TONE_BY_STATE = {"SUCCEEDED": "good", "FAILED": "bad", "OUTCOME_UNKNOWN": "bad", "DENIED": "bad"}
 
 
 def is_in_progress(change: Change) -> bool:
     """Return whether the change or its follow-up can still move on by itself or by a decision."""
-    if change.state == "SUCCEEDED":
+    if change.state == "SUCCEEDED" and not change.undone_by:
         return change.follow_up is None or change.follow_up.stage is None or bool(change.follow_up.waiting)
     return change.state in _STEP_BY_OPEN_STATE
 
@@ -34,10 +35,16 @@ def can_still_move(change: Change) -> bool:
 
 
 def has_ended_symptom(change: Change) -> bool:
-    return change.follow_up is not None and change.follow_up.stage in ("gone", "held")
+    return (
+        not change.undone_by and change.follow_up is not None and change.follow_up.stage in ("gone", "held")
+    )
 
 
 def get_state_label(change: Change) -> str:
+    if change.undone_by:
+        return "Undone"
+    if change.state == "DENIED" and not change.decisions:
+        return "Refused"
     if change.state in _STEP_BY_OPEN_STATE:
         return _WAITING_LABELS[_STEP_BY_OPEN_STATE[change.state]]
     return _END_LABELS.get(change.state, "Applied")
@@ -45,6 +52,7 @@ def get_state_label(change: Change) -> str:
 
 def render_state_pill(change: Change) -> Html:
     tone = "warn" if change.state in _STEP_BY_OPEN_STATE else _TONE_BY_STATE.get(change.state, "")
+    tone = "" if change.undone_by else tone
     return render_tag("span", get_state_label(change), class_=f"pill {tone}".strip())
 
 
@@ -58,7 +66,7 @@ def render_change_progress(change: Change) -> Html:
     if change.state in _STEP_BY_OPEN_STATE:
         steps.append((get_state_label(change), "current"))
         steps += [(name, None) for name in names[len(steps) :]]
-    elif change.state != "SUCCEEDED":
+    elif change.state != "SUCCEEDED" or change.undone_by:
         steps.append((get_state_label(change), "stopped"))
     elif has_ended_symptom(change):
         steps.append(("Symptom gone", "done"))

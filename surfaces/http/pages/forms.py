@@ -1,4 +1,4 @@
-"""The forms on the page of a change.
+"""The forms on the page of a change. A button appears only if it would work.
 
 Each form carries the session's CSRF token. The decision form also carries the full digest of the proposal
 that was shown.
@@ -7,7 +7,7 @@ that was shown.
 from __future__ import annotations
 
 from collections.abc import Iterator
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from datetime import datetime
 from typing import TYPE_CHECKING
 from urllib.parse import quote
@@ -15,12 +15,16 @@ from urllib.parse import quote
 from interlock.approvals.state.card import Card
 from interlock.approvals.state.changes import Change
 from interlock.core.clock import parse_time
-from interlock.core.text.wording import truncate_words_with_ellipsis
+from interlock.core.errors import BadInput, InterlockError, PolicyDenied, Unauthenticated
+from interlock.core.text.excerpts import shorten_middle
+from interlock.core.text.wording import capitalize_sentence, format_count, truncate_words_with_ellipsis
 from interlock.surfaces.change_summary import describe_requested_action, summarize_impact
-from interlock.surfaces.http.pages.html import EMPTY_HTML, Html, render_tag
+from interlock.surfaces.http.pages.change_rights import Refusals
+from interlock.surfaces.http.pages.html import EMPTY_HTML, Html, join_html, render_tag
 from interlock.surfaces.http.pages.layout import render_demo_role_switch, render_section
 from interlock.surfaces.http.pages.navigation import Site
 from interlock.surfaces.http.pages.rehearsal import render_rehearsal_form
+from interlock.surfaces.http.pages.responses import Form
 from interlock.surfaces.http.pages.times import format_utc_time, render_time_element
 
 if TYPE_CHECKING:
@@ -28,28 +32,30 @@ if TYPE_CHECKING:
     from interlock.approvals.state.follow_ups import PresentState
 
 _MAX_BUTTON_ACTION_LENGTH = 48
+_MAX_EFFECT_LENGTH = 130
 _NIGHT_RULE_NOTICE = "You may approve this alone, under the night rule. Another person reviews it afterwards."
+_OWN_REQUEST_TEXT = "You asked for this: others decide."
+_BUTTONS_BY_ROUTE = {"decisions": ("approve", "deny"), "revoke": ("revoke", "leave")}
 
 
 @dataclass(frozen=True)
 class ChangePageView:
-    """The viewer of a change's page, and the actions that are available to them.
-
-    `no_form_reason` says why there is no decision form. `refused` says why an approval would be refused now;
-    a denial may still be accepted.
-    """
+    """The viewer of a change's page, and the actions that are available to them."""
 
     site: Site
     now: datetime
     viewer_id: str = ""
     csrf: str = ""
-    no_form_reason: str = ""
-    refused: str = ""
+    refusals: Refusals = field(default_factory=dict)
+    no_login_reason: str = ""
     sign_in_url: str = ""
     external_decision_url: str = ""
-    can_revoke: bool = False
-    problem: str = ""
-    hint: str | None = None
+    chat_page_url: str = ""
+    """The same change in the chat service, if this is the approvals service."""
+    original: Change | None = None
+    """The change that this one undoes or ends, if the viewer may read it."""
+    problem: InterlockError | None = None
+    failed_route: str = ""
     entered_reason: str = ""
     notes: tuple[Note, ...] = ()
     """The team's notes about the target that the viewer may read."""
@@ -60,10 +66,68 @@ class ChangePageView:
     is_rehearsed: bool = False
     present_state: PresentState | None = None
 
+    @property
+    def working_buttons(self) -> set[str]:
+        return {button for button, refusal in self.refusals.items() if refusal is None}
+
+    def has_form(self, route: str) -> bool:
+        return not self.working_buttons.isdisjoint(_BUTTONS_BY_ROUTE.get(route, (route,)))
+
+    def describe_error(self, error: InterlockError) -> str:
+        """Word an error with people's names, and without the name of its rule."""
+        message = error.plain_message if isinstance(error, PolicyDenied) else error.message
+        return f"{capitalize_sentence(self.site.names.replace_ids(message)).removesuffix('.')}."
+
     def render_local_time(self, timestamp: datetime | str, time_format: str = "%H:%M") -> Html:
         """Render a time so that the browser can also show it in the reader's time zone."""
         parsed_time = parse_time(timestamp) if isinstance(timestamp, str) else timestamp
         return render_time_element(parsed_time, format_utc_time(parsed_time, self.now, time_format))
+
+
+def render_reason_form(
+    path: str, label: str, *controls: Html, csrf: str, text: str = "", placeholder: str | None = None
+) -> Html:
+    """Render a form that asks for a reason. It has no `maxlength`, because a browser would cut pasted text silently."""
+    route = path.rpartition("/")[2]
+    field_id = "reason" if route == "decisions" else f"{route}-reason"
+    return render_tag(
+        "form",
+        _render_hidden_input("csrf", csrf),
+        render_tag("label", f"{label} (saved in the audit log)", for_=field_id),
+        render_tag(
+            "textarea",
+            text,
+            id=field_id,
+            name="reason",
+            rows="1" if placeholder else "2",
+            placeholder=placeholder,
+            required=True,
+        ),
+        *controls,
+        method="post",
+        action=path,
+    )
+
+
+def render_submit_button(
+    label: str, name: str | None = None, value: str | None = None, class_: str | None = None
+) -> Html:
+    return render_tag("button", label, type="submit", name=name, value=value, class_=class_)
+
+
+def _render_change_form(
+    change: Change,
+    view: ChangePageView,
+    route: str,
+    label: str,
+    *controls: Html,
+    placeholder: str | None = None,
+) -> Html:
+    if not view.has_form(route):
+        return EMPTY_HTML
+    text = view.entered_reason if view.failed_route == route else ""
+    path = f"/changes/{quote(change.id)}/{route}"
+    return render_reason_form(path, label, *controls, csrf=view.csrf, text=text, placeholder=placeholder)
 
 
 def render_decision_section(change: Change, view: ChangePageView) -> Html:
@@ -72,74 +136,90 @@ def render_decision_section(change: Change, view: ChangePageView) -> Html:
     Render nothing unless the change awaits a decision. The section stays at the bottom of the window, however
     long the page is.
     """
-    if change.state != "PROPOSED":
+    if change.state != "PROPOSED" or change.card is None:
         return EMPTY_HTML
     return render_tag(
         "section",
         render_tag("h2", "Decide", class_="skip", id="decide"),
-        _render_risk_and_effect(change),
-        *_iter_decision_elements(change, view),
+        _render_risk_and_effect(change.card),
+        *_iter_decision_elements(change, change.card, view),
         class_="decide",
         aria_labelledby="decide",
     )
 
 
-def _render_risk_and_effect(change: Change) -> Html:
+def _render_risk_and_effect(card: Card) -> Html:
     """Render what must be in sight whenever the Approve button is. The page repeats it in full."""
-    card = change.card
-    if card is None:
-        return EMPTY_HTML
-    effect = card.findings[0].format_sentence() if card.findings else summarize_impact(card.radius)
+    effect = summarize_impact(card.radius)
+    if card.findings:
+        effect = shorten_middle(card.findings[0].format_sentence(), _MAX_EFFECT_LENGTH)
+    warning_count = sum(finding.is_harm for finding in card.findings[1:]) + len(card.other_warnings)
     return render_tag(
         "p",
         render_tag("b", f"Risk {card.risk}"),
+        join_html([", ", render_tag("a", format_count(warning_count, "warning"), href="#warnings")])
+        if warning_count
+        else None,
         f": {effect}" if effect else None,
         class_="hint" if card.findings else "hint impact",
     )
 
 
-def _iter_decision_elements(change: Change, view: ChangePageView) -> Iterator[Html]:
-    if view.external_decision_url:
-        yield render_tag("p", render_tag("a", "Decide this change", href=view.external_decision_url))
-        return
+def _iter_decision_elements(change: Change, card: Card, view: ChangePageView) -> Iterator[Html]:
     action = truncate_words_with_ellipsis(describe_requested_action(change), _MAX_BUTTON_ACTION_LENGTH)
-    approve_label = f"Approve: {action}"
-    if view.can_rehearse and change.card:
-        yield render_rehearsal_form(change.id, approve_label)
+    approve_label = "Approve the undo" if change.undoes else f"Approve: {action}"
+    if view.external_decision_url:
         yield render_tag(
-            "details", render_tag("summary", "How to decide for real"), render_tag("p", view.no_form_reason)
+            "p",
+            render_tag("a", "Decide this change", href=view.external_decision_url),
+            _render_cancel_link(view),
         )
         return
-    if view.no_form_reason or not view.csrf:
-        yield render_tag("p", view.no_form_reason or "Sign in to decide.")
+    if view.can_rehearse:
+        yield render_rehearsal_form(change.id, approve_label)
+        yield render_tag(
+            "details", render_tag("summary", "How to decide for real"), render_tag("p", view.no_login_reason)
+        )
+        return
+    buttons = [
+        render_submit_button(label, "verdict", verdict, css_class)
+        for label, verdict, css_class in ((approve_label, "approve", "yes"), ("Deny", "deny", "no"))
+        if verdict in view.working_buttons
+    ]
+    if "approve" not in view.working_buttons:
+        explanation = _explain_missing_approval(change, view)
+        yield render_tag(
+            "p", explanation, " ", _render_sign_in_link(view, "approve"), _render_cancel_link(view)
+        )
         if view.site.is_demo:
             yield render_demo_role_switch(view.viewer_id, back=f"/changes/{quote(change.id)}")
-        if view.sign_in_url:
-            yield render_tag("p", render_tag("a", "Sign in to decide", href=view.sign_in_url))
-        return
-    if view.viewer_id in change.requesters and change.card and not change.card.solo:
-        yield render_tag("p", _describe_own_signature(change.card), class_="hint")
-    yield _render_expected_refusal_warning(view)
-    yield render_tag(
-        "form",
-        _render_hidden_input("csrf", view.csrf),
-        _render_hidden_input("digest", change.digest),
-        render_tag("label", "Your reason (saved in the audit log)", for_="reason"),
-        render_tag(
-            "textarea",
-            view.entered_reason,
-            id="reason",
-            name="reason",
-            rows="1",
-            placeholder="Your reason, for the audit log",
-            maxlength="2000",
-            required=True,
-        ),
-        render_tag("button", approve_label, type="submit", name="verdict", value="approve", class_="yes"),
-        render_tag("button", "Deny", type="submit", name="verdict", value="deny", class_="no"),
-        method="post",
-        action=f"/changes/{quote(change.id)}/decisions",
+    elif view.viewer_id in change.requesters and not card.solo:
+        yield render_tag("p", _describe_own_signature(card), class_="hint")
+    digest_input = _render_hidden_input("digest", change.digest)
+    yield _render_change_form(
+        change,
+        view,
+        "decisions",
+        "Your reason",
+        digest_input,
+        *buttons,
+        placeholder="Your reason, for the audit log",
     )
+
+
+def _explain_missing_approval(change: Change, view: ChangePageView) -> str:
+    refusal = view.refusals.get("approve")
+    if refusal is None:
+        return view.no_login_reason
+    if any(decision.principal == view.viewer_id for decision in change.decisions):
+        return f"You have approved this: {change.note or 'it waits for others'}."
+    if view.viewer_id not in change.requesters or isinstance(refusal, Unauthenticated):
+        return f"You cannot approve this now. {view.describe_error(refusal)}"
+    if view.viewer_id in change.left_by:
+        return "You left this request. You had asked for it, so others decide."
+    if isinstance(refusal, PolicyDenied) and refusal.rule == "own-request":
+        return _OWN_REQUEST_TEXT
+    return f"{_OWN_REQUEST_TEXT} You cannot approve it alone. {view.describe_error(refusal)}"
 
 
 def _describe_own_signature(card: Card) -> str:
@@ -150,49 +230,49 @@ def _describe_own_signature(card: Card) -> str:
     return _NIGHT_RULE_NOTICE
 
 
-def _render_expected_refusal_warning(view: ChangePageView) -> Html:
-    """Render a warning if an approval would be refused, so that the user does not write a reason in vain."""
-    if view.problem or not view.refused:
-        return EMPTY_HTML
-    sign_in_link = render_tag("a", "Sign in again", href=view.sign_in_url) if view.sign_in_url else None
-    return render_tag(
-        "p", f"Your approval would be refused now: {view.refused}. ", sign_in_link, class_="refused"
+def _render_sign_in_link(view: ChangePageView, button: str) -> Html:
+    """Render the way to a sign-in, if the button lacks only that."""
+    needs_sign_in = view.no_login_reason or isinstance(view.refusals.get(button), Unauthenticated)
+    label = "Sign in to decide" if view.no_login_reason else "Sign in again"
+    return render_tag("a", label, href=view.sign_in_url) if needs_sign_in and view.sign_in_url else EMPTY_HTML
+
+
+def _render_cancel_link(view: ChangePageView) -> Html:
+    label = "Leave the request" if "leave" in view.working_buttons else "Cancel it"
+    return (
+        render_tag("a", label, href="#revoke-reason", class_="aside")
+        if view.has_form("revoke")
+        else EMPTY_HTML
+    )
+
+
+def _render_way_to_form(view: ChangePageView, button: str) -> Html:
+    """Say where a form is, or why the viewer does not get it."""
+    if view.external_decision_url:
+        return render_tag(
+            "p", render_tag("a", f"{button.capitalize()} this change", href=view.external_decision_url)
+        )
+    refusal = view.refusals.get(button)
+    explanation = view.describe_error(refusal) if refusal else view.no_login_reason
+    return (
+        render_tag("p", explanation, " ", _render_sign_in_link(view, button)) if explanation else EMPTY_HTML
     )
 
 
 def render_settle_form(change: Change, view: ChangePageView) -> Html:
-    """Render the form that records the result of an execution whose outcome is unknown.
-
-    Render nothing in any other state, without a CSRF token, or if another service handles decisions.
-    """
-    if change.state != "OUTCOME_UNKNOWN" or not view.csrf or view.external_decision_url:
+    """Render the form that records the result of an execution whose outcome is unknown."""
+    if change.state != "OUTCOME_UNKNOWN":
         return EMPTY_HTML
     explanation = (
         "The executor was lost after it may have asked the server. Look at the object yourself, then say what you"
         " found. It is not run again either way."
     )
-    return render_section(
-        "Settle",
-        render_tag("p", explanation),
-        render_tag(
-            "form",
-            _render_hidden_input("csrf", view.csrf),
-            render_tag("label", "What you found (saved in the audit log)", for_="found"),
-            render_tag(
-                "textarea",
-                view.entered_reason,
-                id="found",
-                name="reason",
-                rows="3",
-                maxlength="2000",
-                required=True,
-            ),
-            render_tag("button", "It was applied", type="submit", name="applied", value="yes"),
-            render_tag("button", "It was not applied", type="submit", name="applied", value="no"),
-            method="post",
-            action=f"/changes/{quote(change.id)}/settle",
-        ),
+    buttons = (
+        render_submit_button("It was applied", "applied", "yes"),
+        render_submit_button("It was not applied", "applied", "no"),
     )
+    form = _render_change_form(change, view, "settle", "What you found", *buttons)
+    return render_section("Settle", render_tag("p", explanation), _render_way_to_form(view, "settle"), form)
 
 
 def render_review_section(change: Change, view: ChangePageView) -> Html:
@@ -204,53 +284,34 @@ def render_review_section(change: Change, view: ChangePageView) -> Html:
         reviewer = view.site.names.format_name_with_id(review.principal)
         heading = render_tag("p", f"{reviewer}: {review.verdict}, ", view.render_local_time(review.at))
         return render_section("Review", heading, render_tag("blockquote", review.reason))
-    return render_section("Review", _render_review_form(change, view))
-
-
-def _render_review_form(change: Change, view: ChangePageView) -> Html:
     if view.viewer_id in change.requesters:
-        return render_tag("p", "Another approver reviews this. If that is overdue, you cannot approve alone.")
-    if view.external_decision_url:
-        return render_tag("p", render_tag("a", "Review this change", href=view.external_decision_url))
-    if not view.csrf:
-        return render_tag("p", render_tag("a", "Sign in to review", href=view.sign_in_url or "/login"))
-    return render_tag(
-        "form",
-        _render_hidden_input("csrf", view.csrf),
-        render_tag("label", "Would you have approved this, and why? (saved in the audit log)", for_="review"),
-        render_tag(
-            "textarea",
-            view.entered_reason,
-            id="review",
-            name="reason",
-            rows="2",
-            maxlength="2000",
-            required=True,
-        ),
-        render_tag("button", "I agree", type="submit", name="verdict", value="agree"),
-        render_tag("button", "I object", type="submit", name="verdict", value="object"),
-        method="post",
-        action=f"/changes/{quote(change.id)}/review",
+        text = "Another approver reviews this. If that is overdue, you cannot approve alone."
+        return render_section("Review", render_tag("p", text))
+    buttons = (
+        render_submit_button("I agree", "verdict", "agree"),
+        render_submit_button("I object", "verdict", "object"),
     )
+    form = _render_change_form(change, view, "review", "Would you have approved this, and why?", *buttons)
+    return render_section("Review", _render_way_to_form(view, "review"), form)
 
 
 def render_revoke_form(change: Change, view: ChangePageView) -> Html:
-    """Render the form that cancels a change, or nothing if the viewer cannot cancel it here."""
-    if not view.can_revoke or not view.csrf or view.external_decision_url:
-        return EMPTY_HTML
-    return render_section(
-        "Cancel",
-        render_tag(
-            "form",
-            _render_hidden_input("csrf", view.csrf),
-            render_tag("label", "Why you cancel it (saved in the audit log)", for_="why"),
-            render_tag("textarea", id="why", name="reason", rows="2", maxlength="2000", required=True),
-            render_tag("button", "Cancel the change", type="submit"),
-            method="post",
-            action=f"/changes/{quote(change.id)}/revoke",
-        ),
-    )
+    """Render the form that cancels a change, or that leaves it if the viewer only joined it."""
+    if "leave" in view.working_buttons:
+        first_name = view.site.names.format_name(change.requesters[0])
+        text = f"You joined the request of {first_name}, which stays open. You still count as a requester for signing."
+        button = render_submit_button("Leave the request", "leaves", "yes")
+        form = _render_change_form(change, view, "revoke", "Why you leave it", button)
+        return render_section("Leave", render_tag("p", text, class_="standing"), form)
+    button = render_submit_button("Stop before the next step" if change.is_running else "Cancel the change")
+    return render_section("Cancel", _render_change_form(change, view, "revoke", "Why you cancel it", button))
 
 
 def _render_hidden_input(name: str, value: str) -> Html:
     return render_tag("input", type="hidden", name=name, value=value)
+
+
+def require_form_reason(form: Form) -> str:
+    if not form.get("reason", "").strip():
+        raise BadInput("say why: the reason is written to the audit log")
+    return form["reason"]

@@ -135,7 +135,7 @@ def serve_split(folder, *, oidc=None, ports=None, **extra_sections):
         stack.enter_context(run_server(split.apps[chat_url], chat_settings))
         stack.enter_context(split.approvals_stack)
         approvals_settings = ServeSettings(
-            port=approvals_port, public_url=approvals_url, session_key=key_file
+            port=approvals_port, public_url=approvals_url, session_key=key_file, advice_url=chat_url
         )
         _start_approvals(split, Settings(shared_sections), approvals_settings, folder)
         yield split

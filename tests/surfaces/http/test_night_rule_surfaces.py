@@ -25,7 +25,7 @@ from interlock.core.identity.tokens import Tokens
 from interlock.core.redaction import Redactor
 from interlock.core.settings import Settings
 from interlock.core.store import Store, tables
-from interlock.surfaces.http.pages.routes import MAX_LISTED_CHANGES
+from interlock.surfaces.http.pages.filters import PAGE_SIZE
 from interlock.surfaces.serve_settings import ServeSettings
 from interlock.surfaces.service.approvals_app import create_approvals_app
 from interlock.tools.analysis.relations import ClusterRelations
@@ -215,7 +215,7 @@ def test_the_page_offers_the_approval_only_under_the_rule_and_then_the_review(in
     installation.wait_for_state(change["id"], "SUCCEEDED")
     assert "Another approver reviews this" in installation.read_page(change)
     assert change["id"] in installation.approvals_client.get("/changes").text.partition(UNREVIEWED_TITLE)[2]
-    add_later_changes(installation.chat.runtime.store, change["id"], MAX_LISTED_CHANGES)
+    add_later_changes(installation.chat.runtime.store, change["id"], PAGE_SIZE + 1)
     assert change["id"] in installation.approvals_client.get("/changes").text.partition(UNREVIEWED_TITLE)[2]
 
     installation.sign_in("bo")

@@ -26,7 +26,7 @@ ROUTE_CASES = {
         GET /  GET /api/v1/whoami  GET /api/v1/incidents  GET /incidents  GET /api/v1/changes  GET /changes
         GET /api/v1/halt  GET /api/v1/notes  GET /notes  GET /api/v1/feedback  GET /health  GET /audit
         GET /knowledge  GET /metrics  POST /api/v1/ask  POST /ask  POST /api/v1/triage  POST /api/v1/alerts
-        POST /api/v1/changes  POST /api/v1/resume  GET /conversations""",
+        POST /api/v1/changes  POST /api/v1/resume  GET /conversations  POST /changes/resume""",
     "incident": """
         GET /api/v1/incidents/{id}  GET /api/v1/incidents/{id}/postmortem  GET /incidents/{id}
         POST /incidents/{id}/ask  POST /incidents/{id}/{number}/request""",
@@ -65,6 +65,7 @@ EXEMPT_ROUTES = {
     "GET /healthz": "it reads no record",
     "GET /readyz": "it reads no record",
     "POST /api/v1/halt": "it reads no record, and would stop the other cases",
+    "POST /changes/halt": "it reads no record, and would stop the other cases",
     "POST /api/v1/alerts/{sender}": "it has the handler of POST /api/v1/alerts",
     "POST /api/v1/plans/{workspace}": "it only stores a pipeline's plan",
     "POST /slack/events": "only Slack may call it; the posts are compared",

@@ -31,3 +31,7 @@ function carryTypedText() {
 
 document.addEventListener("DOMContentLoaded", () => tellTimes(document));
 document.addEventListener("DOMContentLoaded", carryTypedText);
+document.addEventListener("click", event => {
+  if (!event.target.closest("a[href*='fresh=true']")) return;
+  for (const box of document.querySelectorAll("form textarea")) sessionStorage[`${box.form.getAttribute("action")} ${box.name}`] = box.value;
+});

@@ -9,11 +9,14 @@ from interlock.approvals.state.changes import Change
 from interlock.core.clock import parse_time
 from interlock.core.formats.json_view import JsonView
 from interlock.surfaces.change_summary import summarize_request
-from interlock.surfaces.http.pages.change import render_follow_up_list, render_next_request_form
 from interlock.surfaces.http.pages.change_progress import (
     has_ended_symptom,
     is_in_progress,
-    render_change_progress,
+)
+from interlock.surfaces.http.pages.change_story import (
+    list_next_requests,
+    render_change_story,
+    render_next_request_forms,
 )
 from interlock.surfaces.http.pages.chat.answer import TurnView, render_offer_buttons, render_status_line
 from interlock.surfaces.http.pages.html import EMPTY_HTML, Html, render_tag
@@ -77,18 +80,11 @@ def _list_remaining_offers(turn_view: TurnView) -> list[int]:
 
 def _render_change_card(change: Change, turn_view: TurnView) -> Html:
     headline = summarize_request(change, turn_view.names).headline
-    decisions = [
-        f"{'Approved' if decision.verdict == 'approve' else 'Denied'} by {turn_view.names.format_name(decision.principal)}."
-        for decision in change.decisions
-    ]
-    note = " ".join(filter(None, [*decisions, change.note]))
     return render_tag(
         "li",
         render_tag("p", render_tag("a", headline, href=f"/changes/{quote(change.id)}")),
-        render_change_progress(change),
-        render_tag("p", note, class_="soft") if note else None,
-        render_follow_up_list(change),
-        render_next_request_form(change),
+        render_change_story(change, turn_view.names),
+        render_next_request_forms(change, list_next_requests(change)),
     )
 
 

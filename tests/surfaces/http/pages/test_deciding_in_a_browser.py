@@ -49,7 +49,7 @@ def test_two_people_approve_by_keyboard_and_see_what_came_of_it(pages_service: A
     assert "I read the card" in cy.text()
     approve(cy, change)
     said = until(cy, page, "Read back")
-    assert "SUCCEEDED" in said and "interlock request annotate" in said
+    assert "Applied: made" in said and "interlock request annotate" in said
     assert pages_service.kube.annotations("shop", "web")["note"] == "two people"
     [button] = cy.script("[...document.querySelectorAll('main form button')].map(node => node.innerText)")
     assert "undo" in button.lower()
@@ -63,7 +63,7 @@ def test_one_deny_ends_it_by_keyboard(pages_service: Any, person: Person) -> Non
     bo.type("not today")
     bo.tab_to("Deny")
     bo.submit()
-    assert "DENIED" in bo.text() and "not today" in bo.text()
+    assert "Denied by" in bo.text() and "not today" in bo.text()
 
 
 def test_of_two_tabs_that_decide_at_once_one_counts(pages_service: Any, person: Person) -> None:
@@ -103,57 +103,29 @@ def test_what_has_expired_is_decided_no_more(pages_service: Any, person: Person)
     bo.tab_to("Your reason (saved in the audit log)")
     bo.type("in time, I thought")
     cy.until(f"Date.now() > {change.expires_at.timestamp() * 1000}")
-    until(cy, page, "EXPIRED")
+    until(cy, page, "Expired:")
     bo.tab_to("Approve: annotate web")
     bo.submit()
     bo.complaints.clear()
-    assert "EXPIRED" in bo.text() and bo.script("document.querySelectorAll('main form').length") == 0
+    assert "Expired:" in bo.text() and bo.script("document.querySelectorAll('main form').length") == 0
     assert bo.script("document.querySelector('[role=alert]').innerText.length > 0")
     assert pages_service.kube.annotations("brief", "web")["note"] == "before"
-
-
-def test_who_asked_is_told_that_others_decide_and_may_take_it_back(
-    pages_service: Any, person: Person
-) -> None:
-    change = pages_service.asked(annotations={"note": "mine"})
-    ana = person("ana")
-    ana.open(f"{pages_service.url}/changes/{change.id}")
-    assert "others decide" in ana.text() and "Approve" not in ana.text()
-    ana.tab_to("Why you cancel it (saved in the audit log)")
-    ana.type("it mended itself")
-    ana.tab_to("Cancel the change")
-    ana.submit()
-    assert "REVOKED" in ana.text() and "it mended itself" in ana.text()
-
-
-def test_who_may_not_decide_is_told_the_rule_and_keeps_their_words(
-    pages_service: Any, person: Person
-) -> None:
-    change = pages_service.asked(annotations={"note": "not yours"})
-    dee = person("dee")
-    dee.open(f"{pages_service.url}/changes/{change.id}")
-    assert "Your approval would be refused now" in dee.text()
-    approve(dee, change, "let me")
-    dee.complaints.clear()  # Chromium notes every page that is not 2xx in its console
-    assert "no-permit" in dee.text()
-    assert dee.script("document.querySelector('[role=alert]').innerText.length > 0")
-    assert dee.script("document.querySelector('textarea').value") == "let me"
 
 
 def test_an_old_login_is_sent_to_sign_in_again_and_comes_back(pages_service: Any, person: Person) -> None:
     change = pages_service.asked(annotations={"note": "old login"})
     bo = person("bo", auth_time=int(time.time()) - 10 * 3600)
     bo.open(f"{pages_service.url}/changes/{change.id}")
-    assert "would be refused now: the login is not fresh enough" in bo.text()
-    approve(bo, change)
-    bo.complaints.clear()
-    assert "not fresh enough" in bo.text()
+    assert "The login is not fresh enough" in bo.text() and "Approve:" not in bo.text()
+    bo.tab_to("Your reason (saved in the audit log)")
+    bo.type("typed before. ")
     pages_service.signs_in_as("bo")
     bo.tab_to("Sign in again")
     bo.submit()
     assert bo.script("location.pathname") == f"/changes/{change.id}"
     approve(bo, change)
-    assert "1 of 2 approvals are there" in bo.text()
+    assert "You have approved this: 1 of 2 approvals" in bo.text() and "typed before." in bo.text()
+    assert "refused" not in bo.text()
 
 
 def test_a_form_without_a_reason_is_not_sent(pages_service: Any, person: Person) -> None:

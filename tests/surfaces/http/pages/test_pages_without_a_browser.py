@@ -99,11 +99,11 @@ def test_a_form_of_another_origin_reaches_nothing(pages_service: Any, bo: httpx.
 @pytest.mark.parametrize(
     ("more", "said"),
     [
-        ({"csrf": "0" * 64}, "load the page again"),
-        ({"csrf": ""}, "load the page again"),
-        ({"digest": "0" * 64}, "load the page again"),
+        ({"csrf": "0" * 64}, "Load the page again"),
+        ({"csrf": ""}, "Load the page again"),
+        ({"digest": "0" * 64}, "Load the page again"),
         ({"verdict": "maybe"}, "one of the two buttons"),
-        ({"reason": "  "}, "say why"),
+        ({"reason": "  "}, "Say why"),
     ],
 )
 def test_a_form_that_is_not_whole_decides_nothing_and_says_why(
@@ -125,7 +125,7 @@ def test_the_form_of_one_change_decides_no_other(pages_service: Any, bo: httpx.C
 
 
 def test_a_form_loaded_before_a_fresh_login_is_void(pages_service: Any, bo: httpx.Client) -> None:
-    change = pages_service.asked()
+    change = pages_service.asked(annotations={"note": "fresh login"})
     old = fields(bo, change)
     signed_in(bo, pages_service, "bo")
     assert bo.post(f"/changes/{change.id}/decisions", data=old).status_code == 403
@@ -171,7 +171,7 @@ def test_who_asked_takes_it_back_on_the_page_and_others_are_not_offered_to(
         said = {"csrf": field(text, "csrf"), "reason": "mended"}
         assert client.post(f"/changes/{change.id}/revoke", data={**said, "csrf": ""}).status_code == 403
         assert client.post(f"/changes/{change.id}/revoke", data=said).status_code == 303
-        assert "REVOKED" in client.get(f"/changes/{change.id}").text
+        assert "<strong>Cancelled" in client.get(f"/changes/{change.id}").text
 
 
 def test_who_asked_is_refused_even_with_a_form_they_made_themselves(pages_service: Any) -> None:
@@ -196,9 +196,12 @@ def test_signing_in_again_is_offered_only_where_it_would_help(pages_service: Any
         with httpx.Client(base_url=pages_service.url, trust_env=False, timeout=60) as client:
             signed_in(client, pages_service, name, **claims)
             text = client.get(where).text
-            assert "Your approval would be refused now" in text
+            assert "You cannot approve this now" in text and 'value="approve"' not in text
             assert ("Sign in again" in text) is offered, (name, claims)
-            answer = client.post(f"{where}/decisions", data=fields(client, change))
+            csrf = client.get(f"/api/v1{where}").headers["x-csrf-token"]
+            said = {"csrf": csrf, "digest": change.digest, "verdict": "approve", "reason": "my words"}
+            answer = client.post(f"{where}/decisions", data=said)
+            assert "my words</textarea>" in answer.text
             assert answer.status_code in (401, 403)
             assert ("Sign in again" in answer.text) is offered, (name, claims)
 
@@ -207,7 +210,7 @@ def test_who_decided_already_is_not_sent_to_sign_in(pages_service: Any, bo: http
     change = pages_service.asked()
     assert bo.post(f"/changes/{change.id}/decisions", data=fields(bo, change)).status_code == 303
     text = bo.get(f"/changes/{change.id}").text
-    assert "decided on this already" in text and "Sign in again" not in text
+    assert "You have approved this: 1 of 2" in text and "Sign in again" not in text
 
 
 def test_a_halt_is_said_above_the_list(pages_service: Any, bo: httpx.Client) -> None:

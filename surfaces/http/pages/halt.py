@@ -1,0 +1,94 @@
+"""Halts and resumes all changes from their list, through the same functions as the HTTP API."""
+
+from __future__ import annotations
+
+from fastapi import APIRouter, Request
+from fastapi.responses import RedirectResponse, Response
+from starlette.concurrency import run_in_threadpool
+
+from interlock.core.errors import Unauthenticated
+from interlock.surfaces.auth.approver import require_approver
+from interlock.surfaces.auth.authn import Caller
+from interlock.surfaces.auth.setup import AuthSetup
+from interlock.surfaces.http.change_backends import ChangeBackends
+from interlock.surfaces.http.changes import HALT_CSRF_SUBJECT, require_permission_to_halt, require_scope
+from interlock.surfaces.http.pages.change_rights import find_refusal
+from interlock.surfaces.http.pages.forms import render_reason_form, render_submit_button, require_form_reason
+from interlock.surfaces.http.pages.html import EMPTY_HTML, Html, render_tag
+from interlock.surfaces.http.pages.layout import render_error_alert
+from interlock.surfaces.http.pages.responses import read_form
+
+_HALT_TEXT = "This cancels every open change, stops running ones between two steps, and blocks hosted models."
+
+
+class HaltForms:
+    """The two forms, and the routes that take them."""
+
+    def __init__(self, backends: ChangeBackends, auth: AuthSetup) -> None:
+        self._backends = backends
+        self._auth = auth
+
+    def add_routes(self, router: APIRouter) -> None:
+        router.add_api_route("/changes/halt", self.halt_changes, methods=["POST"])
+        router.add_api_route("/changes/resume", self.resume_changes, methods=["POST"])
+
+    async def halt_changes(self, request: Request) -> Response:
+        caller, reason = await self._accept_form(request, "request")
+        await run_in_threadpool(require_permission_to_halt, self._auth, caller)
+        await run_in_threadpool(
+            self._backends.require_approval_workflow().halt_all_changes, caller.principal, reason
+        )
+        return RedirectResponse("/changes", 303)
+
+    async def resume_changes(self, request: Request) -> Response:
+        caller, reason = await self._accept_form(request, "decide")
+        await run_in_threadpool(
+            self._backends.require_approval_workflow().lift_halt, require_approver(caller), reason
+        )
+        return RedirectResponse("/changes", 303)
+
+    async def _accept_form(self, request: Request, scope: str) -> tuple[Caller, str]:
+        form = await read_form(request)
+        caller = await run_in_threadpool(self._auth.authenticator.authenticate_request, request)
+        require_scope(caller, scope)
+        self._auth.csrf.verify_token(request, HALT_CSRF_SUBJECT, form.get("csrf", ""))
+        return caller, require_form_reason(form)
+
+    def render_halt_section(self, request: Request, caller: Caller) -> Html:
+        """Say whether changes are halted, and offer the switch to those who may use it."""
+        halt_reason = self._backends.require_change_client().read_halt_reason()
+        csrf = self._auth.csrf.create_token(request, HALT_CSRF_SUBJECT) if caller.login else ""
+        can_halt = bool(csrf) and caller.has_scope("request") and self._auth.roles.can_halt_changes(caller)
+        link = EMPTY_HTML
+        if can_halt and self._backends.workflow is None and self._backends.url:
+            label = f"{'Resume' if halt_reason else 'Halt'} all changes in the approvals service"
+            link = render_tag("p", render_tag("a", label, href=f"{self._backends.url.rstrip('/')}/changes"))
+        if halt_reason:
+            return render_error_alert(
+                f"Changes are halted: {halt_reason}", None, link, self._render_resume_form(caller, csrf)
+            )
+        if not can_halt or self._backends.workflow is None:
+            return link
+        form = render_reason_form(
+            "/changes/halt", "Why you halt them", render_submit_button("Halt now", class_="no"), csrf=csrf
+        )
+        return render_tag(
+            "details",
+            render_tag("summary", "Halt all changes"),
+            render_tag("p", _HALT_TEXT),
+            form,
+            class_="halt",
+        )
+
+    def _render_resume_form(self, caller: Caller, csrf: str) -> Html:
+        workflow = self._backends.workflow
+        if workflow and csrf:
+            refusal = find_refusal(lambda: workflow.require_permission_to_resume(require_approver(caller)))
+            if refusal is None:
+                button = render_submit_button("Resume changes")
+                return render_reason_form("/changes/resume", "Why they may go on", button, csrf=csrf)
+            if isinstance(refusal, Unauthenticated):
+                return render_tag(
+                    "p", render_tag("a", "Sign in again to resume", href="/login?fresh=true&back=/changes")
+                )
+        return render_tag("p", "Somebody who may approve high-risk changes can resume them.")
