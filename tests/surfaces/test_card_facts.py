@@ -46,7 +46,10 @@ def request_action(action):
 
 def read_page(change, present_state):
     view = ChangePageView(
-        Site(APPROVALS_NAV_ITEMS), change.requested_at, refusals={"approve": None}, present_state=present_state
+        Site(APPROVALS_NAV_ITEMS),
+        change.requested_at,
+        refusals={"approve": None},
+        present_state=present_state,
     )
     markup = render_change_page(change, [], view).partition("</h1>")
     return html.unescape(re.sub("<[^>]*>", "", markup[2] + markup[0].rpartition("<h1")[2]))

@@ -104,7 +104,7 @@ def render_change_page(
         None if awaits_decision else story,
         _render_next_requests(change, view),
         render_settle_form(change, view),
-        _render_execution_outcome(change.outcome, is_demo=view.site.is_demo) if change.outcome else None,
+        _render_execution_outcome(change.outcome, is_demo=view.site.is_demo, is_undone=bool(change.undone_by)) if change.outcome else None,
         _render_approval_card(change.card, summary, title)
         if change.card
         else _render_request_without_preview(change, view),
@@ -114,7 +114,7 @@ def render_change_page(
         view.advice,
         _render_advice_link(change, view),
         _render_team_notes(view),
-        view.finding,
+        None if change.undoes else view.finding,  # It argues for the change that is taken back.
         _render_requester_reason(change),
         render_section("Status", story) if awaits_decision else None,
         render_revoke_form(change, view),
@@ -195,7 +195,11 @@ def _render_problem_alert(change: Change, view: ChangePageView) -> Html:
     message, hint = view.describe_error(view.problem), view.problem.hint
     if isinstance(view.problem, TransitionNotAllowed):
         message, hint = f"This came too late. The change's state is now: {get_state_label(change)}.", None
-    parts = [render_tag("p", f"Rule: {view.problem.rule}", class_="soft")] if isinstance(view.problem, PolicyDenied) else []
+    parts = (
+        [render_tag("p", f"Rule: {view.problem.rule}", class_="soft")]
+        if isinstance(view.problem, PolicyDenied)
+        else []
+    )
     needs_sign_in = isinstance(view.problem, Unauthenticated) and view.sign_in_url
     if view.entered_reason and (needs_sign_in or not view.has_form(view.failed_route)):
         path = f"/changes/{quote(change.id)}/{view.failed_route}"
@@ -382,7 +386,9 @@ def _render_decisions_table(change: Change, view: ChangePageView) -> Html:
         for decision in change.decisions
     ]
     if not rows:
-        return render_section("Decisions", render_tag("p", "Nobody has decided yet.") if change.is_open else None)
+        return render_section(
+            "Decisions", render_tag("p", "Nobody has decided yet.") if change.is_open else None
+        )
     column_titles = ("Who", "Verdict", "Reason", "Over", "When")
     table_head = render_tag(
         "thead",
@@ -393,9 +399,9 @@ def _render_decisions_table(change: Change, view: ChangePageView) -> Html:
     )
 
 
-def _render_execution_outcome(outcome: Outcome, *, is_demo: bool) -> Html:
+def _render_execution_outcome(outcome: Outcome, *, is_demo: bool, is_undone: bool) -> Html:
     changed_label = {True: "yes", False: "no", None: "not known"}[outcome.changed]
-    undo_command = format_request_command(outcome.inverse, is_demo=is_demo) if outcome.inverse else ""
+    undo_command = format_request_command(outcome.inverse, is_demo=is_demo) if outcome.inverse and not is_undone else ""
     return render_section(
         "Outcome",
         render_definition_list(

@@ -30,7 +30,9 @@ def find_refusal(check: Callable[[], object]) -> InterlockError | None:
     return result if isinstance(result, InterlockError) else None
 
 
-def predict_refusals(backends: ChangeBackends, caller: Caller, change: Change, *, has_session: bool) -> Refusals:
+def predict_refusals(
+    backends: ChangeBackends, caller: Caller, change: Change, *, has_session: bool
+) -> Refusals:
     """Without a browser session, only the requests that follow a change can work."""
     client, workflow = backends.require_change_client(), backends.workflow
     refusals = _predict_verdict_refusals(workflow, caller, change) if workflow and has_session else {}

@@ -24,8 +24,7 @@ _DESCRIPTION_BY_STATE = {
     "PROPOSED": "waits for a decision",
     "APPROVED": "approved, and waits to be made",
     "CLAIMED": "being made now",
-    "SUCCEEDED": "made, and read back",
-    "OUTCOME_UNKNOWN": "somebody must look at the object",
+        "OUTCOME_UNKNOWN": "somebody must look at the object",
     "EXPIRED": "it was not approved and made in time",
     "STALE": "the object is no longer what was previewed",
 }
@@ -79,7 +78,7 @@ def render_change_story(change: Change, names: DisplayNames, deadline: Child = N
             render_change_link("Undone by ", change.undone_by, "a later change")
             if change.undone_by
             else None,
-            *(render_tag("p", text, class_="note") for text in notes if text),
+            *(render_tag("p", text, class_="remark") for text in notes if text),
             *(render_tag("p", text, class_="note warning") for text in warnings if text),
             render_tag("p", " ".join(people), class_="standing") if people else None,
             _render_follow_up(change),

@@ -223,7 +223,9 @@ class ChangePages:
     def _build_change_page_view(self, request: Request, caller: Caller, change: Change) -> ChangePageView:
         change_client = self._backends.require_change_client()
         has_login = self._auth.login_router is not None
-        csrf = self._auth.csrf.create_token(request, build_change_csrf_subject(change)) if caller.login else ""
+        csrf = (
+            self._auth.csrf.create_token(request, build_change_csrf_subject(change)) if caller.login else ""
+        )
         page_path = f"/changes/{quote(change.id)}"
         can_rehearse = (
             not has_login

@@ -62,7 +62,7 @@ class SplitInstallation:
             client.get(f"{url}/login?back=/healthz", follow_redirects=True)
         return client
 
-    def request_change(self, name, reason="the page is wrong", **args):
+    def request_change(self, name, /, reason="the page is wrong", **args):
         """Return the change once the approvals service has previewed it."""
         requester = Principal(f"oidc:{name}", groups=(GROUPS[name],))
         client = self.runtime.approvals.change_client

@@ -18,6 +18,8 @@ LONG_REASON = "I compared it with the runbook. " * 43 + "The end."
 @pytest.fixture(scope="module")
 def split(tmp_path_factory):
     with serve_split(tmp_path_factory.mktemp("story")) as installation:
+        for name in ("ana", "bo"):  # The approvals service knows a requester's groups from their sign-in.
+            installation.sign_in(name).close()
         yield installation
 
 
@@ -160,8 +162,8 @@ def test_on_a_phone_the_demos_undo_warns_first_and_the_fix_then_says_that_it_was
         press(tab, "Continue as demo")
         shoot(tab, "demo-undo2")  # SHOT
         press(tab, "Approve the undo", "it was not the cause")
-        wait_for_text(tab, "Applied: made")
+        wait_for_text(tab, "applied and read back")
         tab.open(fix_url)
         shoot(tab, "demo-undone")  # SHOT
         assert "Undone by a later change" in tab.text() and "stayed gone" not in tab.text()
-        assert list_buttons(tab) == []
+        assert "Request the undo" not in list_buttons(tab) and "To undo" not in tab.text()

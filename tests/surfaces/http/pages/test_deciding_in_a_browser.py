@@ -49,7 +49,7 @@ def test_two_people_approve_by_keyboard_and_see_what_came_of_it(pages_service: A
     assert "I read the card" in cy.text()
     approve(cy, change)
     said = until(cy, page, "Read back")
-    assert "Applied: made" in said and "interlock request annotate" in said
+    assert "applied and read back" in said and "interlock request annotate" in said
     assert pages_service.kube.annotations("shop", "web")["note"] == "two people"
     [button] = cy.script("[...document.querySelectorAll('main form button')].map(node => node.innerText)")
     assert "undo" in button.lower()
