@@ -9,7 +9,7 @@ from __future__ import annotations
 from dataclasses import replace
 from datetime import timedelta
 from hashlib import sha256
-from typing import TYPE_CHECKING, Literal
+from typing import TYPE_CHECKING
 
 from sqlalchemy import Connection, delete, insert, select, update
 
@@ -23,7 +23,7 @@ from interlock.agent.incidents.settings import AlertsSettings
 from interlock.agent.incidents.store import IncidentStore
 from interlock.agent.team.access import can_read_incident
 from interlock.agent.team.notes.model import PROPOSE_TOOL, NoteBasis, parse_note_basis
-from interlock.agent.team.notes.reader import NoteReader
+from interlock.agent.team.notes.reader import NoteReader, read_proposal_state
 from interlock.agent.team.triage_readers import keeps_namespace_readers
 from interlock.core.clock import SystemClock, parse_time
 from interlock.core.errors import NotFound, PolicyDenied
@@ -39,8 +39,6 @@ if TYPE_CHECKING:
     from interlock.agent.team.memory import MemoryServices
     from interlock.agent.team.notes.model import Note
     from interlock.core.identity import Principal
-
-ProposalState = Literal["open", "saved", "changed", "expired", "deleted"]
 
 
 def confirm_note(runtime: MemoryServices, person: Principal, turn_number: int, digest: str) -> NoteProposal:
@@ -73,20 +71,6 @@ def delete_note(runtime: FeedbackServices, person: Principal, note_id: str) -> N
         clear_outdated_note_fixes(connection)
 
     runtime.audit.append("note.deleted", {"principal": person.id, "note": note.id}, beside=delete_row)
-
-
-def read_proposal_state(runtime: FeedbackServices, proposal: NoteProposal, turn: Turn) -> ProposalState:
-    """Return what has become of the note since the turn proposed this."""
-    with runtime.store.read() as connection:
-        note = connection.execute(select(team_note).filter_by(id=proposal.id)).first()
-    if note is None:
-        saved_ids = (record.body.get("note") for record in runtime.audit.of_kind("note.saved", after=0))
-        return "open" if proposal.action == "save" and proposal.id not in saved_ids else "deleted"
-    if note.at > turn.at and note.text != proposal.text:
-        return "changed"
-    if proposal.action == "save" or (proposal.action == "replace" and note.at > turn.at):
-        return "saved" if parse_time(note.expires_at) > SystemClock().now() else "expired"
-    return "open"
 
 
 def _reject_outdated_proposal(runtime: FeedbackServices, proposal: NoteProposal, turn: Turn) -> None:

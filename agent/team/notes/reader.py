@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 from itertools import islice
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Literal
 
 from sqlalchemy import bindparam, select
 
@@ -13,19 +13,36 @@ from interlock.agent.answers.notes import SEARCH_TOOL
 from interlock.agent.team.feedback import FeedbackClient, FeedbackServices
 from interlock.agent.team.notes.model import NOTES_SYSTEM, Note, parse_note_basis
 from interlock.agent.team.notes.ranking import NoteRanking
-from interlock.core.clock import SystemClock
+from interlock.core.clock import SystemClock, parse_time
 from interlock.core.errors import NotFound, PolicyDenied
 from interlock.core.policy import AuthzRequest, authorize
 from interlock.core.store.tables import team_note
 
 if TYPE_CHECKING:
+    from interlock.agent.answers.notes import NoteProposal
+    from interlock.agent.answers.turns import Turn
     from interlock.core.identity import Principal
 
+ProposalState = Literal["open", "saved", "changed", "expired", "deleted"]
 _FIRST_BATCH_SIZE = 16
 _BATCH_SIZE = 500
 _NOTES_QUERY = select(team_note).where(
     team_note.c.id.in_(bindparam("ids", expanding=True)), team_note.c.expires_at > bindparam("now")
 )
+
+
+def read_proposal_state(runtime: FeedbackServices, proposal: NoteProposal, turn: Turn) -> ProposalState:
+    """Return what has become of the note since the turn proposed this."""
+    with runtime.store.read() as connection:
+        note = connection.execute(select(team_note).filter_by(id=proposal.id)).first()
+    if note is None:
+        saved_ids = (record.body.get("note") for record in runtime.audit.of_kind("note.saved", after=0))
+        return "open" if proposal.action == "save" and proposal.id not in saved_ids else "deleted"
+    if note.at > turn.at and note.text != proposal.text:
+        return "changed"
+    if proposal.action == "save" or (proposal.action == "replace" and note.at > turn.at):
+        return "saved" if parse_time(note.expires_at) > SystemClock().now() else "expired"
+    return "open"
 
 
 class NoteReader:

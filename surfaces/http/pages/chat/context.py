@@ -23,7 +23,7 @@ from interlock.agent.answers.events import AnswerEvent, TurnEvent
 from interlock.agent.answers.turns import Turn
 from interlock.agent.intake.model import Question
 from interlock.agent.runtime import Runtime
-from interlock.agent.team.notes.confirmation import read_proposal_state
+from interlock.agent.team.notes.reader import read_proposal_state
 from interlock.approvals.state.changes import Change
 from interlock.core.clock import SystemClock, parse_time
 from interlock.core.errors import Forbidden, InterlockError, NotFound

@@ -45,7 +45,7 @@ def fields(client: httpx.Client, change: Any, **more: str) -> dict[str, str]:
     return {**read, "verdict": "approve", "reason": "x", **more}
 
 
-def test_the_policy_of_the_page_allows_its_own_style_forms_and_times_and_nothing_else(
+def test_the_policy_of_the_page_allows_its_own_style_forms_and_script_and_nothing_else(
     pages_service: Any, bo: httpx.Client
 ) -> None:
     for path in ("/changes", f"/changes/{pages_service.asked().id}", "/changes/chg-000000000000"):
@@ -58,9 +58,10 @@ def test_the_policy_of_the_page_allows_its_own_style_forms_and_times_and_nothing
         digests = [base64.b64encode(hashlib.sha256(each.encode()).digest()).decode() for each in scripts]
         assert rules.pop("script-src", "") == " ".join(f"'sha256-{each}'" for each in digests)
         assert len(scripts) == 1
-        assert not re.search(r"fetch|submit|XMLHttp|location|import", "".join(scripts)), "it only tells times"
+        assert not re.search(r"submit|XMLHttp|method|location|import\(", "".join(scripts)), "it only reads"
         assert rules == {
             "default-src": "'none'",
+            "connect-src": "'self'",
             "form-action": "'self'",
             "frame-ancestors": "'none'",
             "base-uri": "'none'",

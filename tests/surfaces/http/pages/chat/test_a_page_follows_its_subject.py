@@ -157,6 +157,23 @@ def test_files_of_one_name_and_their_stopped_question_reach_the_next_question(br
     assert "add these up slowly for staging" in next(text for text in requests if "I meant prod" in text)
 
 
+def test_after_a_reload_a_question_can_be_stopped_and_a_failed_one_says_why(browser, replicas):
+    replicas.may_answer.clear()
+    tab = browser.tab()
+    tab.open(replicas.urls[0])
+    ask_question(tab, "think slowly")
+    wait_for_text(tab, "asking openai")
+    tab.open(replicas.urls[1] + tab.script("location.pathname"))
+    press_control(tab, "Stop")
+    wait_for_text(tab, "Nothing more is read")
+    replicas.may_answer.set()
+    assert_equal_to_fresh_load(tab)
+    body = {"question": "and there?", "conversation": "cv_failed", "cluster": "nowhere"}
+    error = httpx.post(f"{replicas.urls[0]}/api/v1/ask", json=body, trust_env=False).json()["error"]
+    tab.open(f"{replicas.urls[1]}/conversations/cv_failed")
+    assert f"No answer: {error}" in tab.text()
+
+
 def test_an_old_conversation_and_an_old_answer_are_found_by_search_and_by_further_pages(browser, replicas):
     url = replicas.urls[0]
     reader = Principal(httpx.get(f"{url}/api/v1/whoami", trust_env=False).json()["principal"])
