@@ -253,6 +253,9 @@ def test_a_question_outlasts_the_session_and_its_note_shows_its_state(browser, s
     tab.until(IS_IDLE)
     assert "Attached: costs.csv" in tab.text()
     tab.send("Network.clearBrowserCookies")
+    tab.script("document.querySelector('.cite').click()")
+    wait_for_text(tab, "Your session has ended")
+    tab.script("document.querySelector('#behind').remove()")
     ask_question(tab, "remember that web is slow on Mondays")
     wait_for_text(tab, "Your session has ended")
     assert read_field(tab) == "remember that web is slow on Mondays"
