@@ -18,7 +18,10 @@ _NEXT_FIELD_PATTERN = re.compile(
     rb"(?:[&;,]\s?|\\u0026|%26)[\"']?[A-Za-z_][\w.-]{0,60}\\?[\"']?\s?[=:]|\\[nrt]|</|;\s|,\s"
 )
 _BLOCK_HEADER_PATTERN = re.compile(rb"[|>][-+0-9]{0,2}[ \t]*(?:#[^\n]*)?\n")
-_LINE_BREAK_PATTERN = re.compile(rb"(?:(?<= )#[^\n]*+)?\r?\n(?:[ \t\r]*+\n)*+([ \t]++)")
+_LINE_BREAK_PATTERN = re.compile(
+    rb"(?:&[\w-]++ *+|!!\w++ *+){0,2}(?:(?<= )#[^\n]*+|\\)?\r?\n(?:[ \t\r]*+(?:#[^\n]*+)?\n)*+([ \t]++)"
+)
+"""Between a key and the value below it can stand an anchor, a tag, a backslash and comments."""
 _NESTED_ENTRY_PATTERN = re.compile(
     rb"""[#{\[]|[-?]\s|(?:"[^"\n]*+"|'[^'\n]*+'|[^\s:"'][^\n:]*+(?::[^\s:]++)*+) ?:(?:\s|$)"""
 )

@@ -10,6 +10,9 @@ from interlock.core.redaction import Redactor
 LAYOUTS = [
     "db-01:\n  NAME:\n    VALUE\n  port: 5432\n",
     "NAME: # of db-01\r\n\r\n  VALUE\r\n",
+    "db-01\nNAME: &first\n  VALUE\n",
+    "NAME: !!str\n  # of db-01\n  VALUE\n",
+    "db-01\nNAME=\\\n  VALUE\n",
     "db-01\n\nNAME\n:   VALUE\n",
     "| NAME | IPv4 |\n|---|---|\n| VALUE | db-01 |\n",
     "| db-01 | prod | staging |\n|---|---|---|\n| NAME | none | VALUE |\n",

@@ -25,6 +25,8 @@ _READ_MARGIN = timedelta(seconds=1)
 _FRAME_PATTERN = re.compile(
     r'\s++(?:at |File "|from \S+:\d|/\S+\.go:\d|\.\.\. \d|Caused by: |Suppressed: |[~^]++$)'
 )
+_LONE_VALUE_PATTERN = re.compile(r"\s++(?:- |[a-z][\w.-]*+: )?\S++\s*+")
+"""An indented value that begins a record passed the filter only because it contains a level's word."""
 _OMITTED_ROWS_NOTE = "indented rows are left out: a search without a level shows them"
 
 
@@ -38,6 +40,9 @@ def complete_records(
     remaining_reads = _MAX_READS
     for record in records:
         is_wanted = is_level_at_least(record.level, query.level) and can_show_line(record, may_see)
+        if is_wanted and _LONE_VALUE_PATTERN.fullmatch(record.message.partition("\n")[0]):
+            yield replace(record, message=f"({_OMITTED_ROWS_NOTE})", fields={}, trace_row_count=0)
+            continue
         known_rows = _list_known_rows(record)
         if not is_wanted or len(known_rows) == record.trace_row_count + 1:
             yield record

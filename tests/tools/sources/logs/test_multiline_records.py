@@ -146,6 +146,16 @@ def test_a_search_by_level_hides_a_value_that_only_another_row_names(open_log, r
 
 
 @pytest.mark.system
+@pytest.mark.parametrize("open_log", ["files", "loki"], indirect=True)
+def test_a_value_with_the_word_of_a_level_stays_hidden(open_log):
+    at = minutes_ago(5)
+    rows = [f"{at:%d-%b-%Y %H:%M:%S} UTC INFO settings", "password:", f"  Fatal-{PASSWORD}"]
+    runner, _, scope = open_log([(at + timedelta(milliseconds=index), row) for index, row in enumerate(rows)])
+    search = runner.call_tool("log_search", {"level": "error", **scope})
+    assert PASSWORD not in f"{search.text} {search.data}"
+
+
+@pytest.mark.system
 @pytest.mark.parametrize("open_log", ["attachment", "files", "loki"], indirect=True)
 @pytest.mark.parametrize("level", ["INFO", "WARNING", "ERROR"])
 def test_each_crash_is_an_error_whatever_stands_above_it(open_log, level):

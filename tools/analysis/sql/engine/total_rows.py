@@ -94,16 +94,25 @@ def _count_parts_of_totals(
     part_count = 0
     starts = [(part_count, sums)]
     part_counts = {}
+    parts = [row for index, row in enumerate(rows) if index not in labelled] or rows
+    ranges = [(min(column), max(column)) for column in zip(*parts, strict=True)]
     for index in order:
         for start_count, start_sums in (
             (*starts[:-_MAX_EARLIER_TOTALS:-1], starts[0]) if index in labelled else ()
         ):
-            matches = [
-                abs(total - start - number) <= abs(number) * _ROUNDING_SHARE
-                for total, start, number in zip(sums, start_sums, rows[index], strict=True)
+            cells = [
+                (
+                    abs(total - start - number) <= abs(number) * _ROUNDING_SHARE,
+                    least <= number <= max(most, total - start),
+                )
+                for total, start, number, (least, most) in zip(
+                    sums, start_sums, rows[index], ranges, strict=True
+                )
                 if number
             ]
-            # Some columns of a total hold an average or a year. The total of one part repeats all its numbers.
+            matches = [is_sum for is_sum, _ in cells] if all(map(any, cells)) else []
+            # Some columns of a total hold an average, a year or a distinct count, none above the sum.
+            # The total of one part repeats all its numbers.
             min_matches = len(matches) if part_count == start_count + 1 else len(matches) / 2
             if part_count > start_count and any(matches) and sum(matches) >= min_matches:
                 part_counts[index] = part_count - start_count
