@@ -47,7 +47,9 @@ def list_unanswered_questions(
         receipt = client.receipts.find(row.key, asker) if row.body or row is rows[0] else None
         if receipt and receipt.state != "answered" and (row.body or receipt.state == "failed"):
             queued = QueuedQuestion.from_json(row.body["question"]) if row.body else None
-            questions.append(UnansweredQuestion(receipt, queued, client.queue.get_place(row.key)))
+            # This replica's view of the queue can be older than the receipt.
+            place = client.queue.get_place(row.key) if receipt.state == "waiting" else 0
+            questions.append(UnansweredQuestion(receipt, queued, place))
     return questions
 
 
