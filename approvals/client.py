@@ -143,7 +143,7 @@ class ChangeClient(ChangeViewer):
         self._find_sources = find_sources
         self._map_restricted_repositories = map_restricted_repositories
         self._read_target = read_target
-        self._url = url.rstrip("/")
+        self.approvals_url = url.rstrip("/")
 
     def request_change(
         self,
@@ -633,7 +633,7 @@ class ChangeClient(ChangeViewer):
         """Return the URL of the page where people decide on the change, or an empty string if no URL is
         configured.
         """
-        return f"{self._url}/changes/{change.id}" if self._url else ""
+        return f"{self.approvals_url}/changes/{change.id}" if self.approvals_url else ""
 
     def read_halt_reason(self) -> str:
         """Return the reason why all changes are halted, or an empty string if they are not."""

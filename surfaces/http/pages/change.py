@@ -61,7 +61,7 @@ from interlock.surfaces.http.pages.rehearsal import render_rehearsed_approval
 
 _MAX_STATE_LENGTH = 400
 _ARROW = " -> "
-_MAX_TITLE_LENGTH = 110
+_MAX_TITLE_LENGTH = 130
 
 
 def render_change_page(
@@ -104,7 +104,9 @@ def render_change_page(
         None if awaits_decision else story,
         _render_next_requests(change, view),
         render_settle_form(change, view),
-        _render_execution_outcome(change.outcome, is_demo=view.site.is_demo, is_undone=bool(change.undone_by)) if change.outcome else None,
+        _render_execution_outcome(change.outcome, is_demo=view.site.is_demo, is_undone=bool(change.undone_by))
+        if change.outcome
+        else None,
         _render_approval_card(change.card, summary, title)
         if change.card
         else _render_request_without_preview(change, view),
@@ -135,11 +137,10 @@ def render_change_page(
 
 def _format_title(change: Change, summary: RequestSummary, original: Change | None) -> str:
     """Return a title that leaves room for the place and the diff on a phone. The card has a longer finding whole."""
-    title = summary.lead or summary.sentence
     if change.undoes or change.action == "end-change":
         subject = f"“{describe_requested_action(original)}”" if original else "an earlier change"
-        title = f"{'Undo' if change.undoes else 'Return'} of {subject}"
-    return title if title == summary.sentence else shorten_middle(title, _MAX_TITLE_LENGTH)
+        return f"{'Undo' if change.undoes else 'Return'} of {subject}"
+    return summary.lead if 0 < len(summary.lead) <= _MAX_TITLE_LENGTH else summary.sentence
 
 
 def _render_next_requests(change: Change, view: ChangePageView) -> Html:
@@ -401,7 +402,9 @@ def _render_decisions_table(change: Change, view: ChangePageView) -> Html:
 
 def _render_execution_outcome(outcome: Outcome, *, is_demo: bool, is_undone: bool) -> Html:
     changed_label = {True: "yes", False: "no", None: "not known"}[outcome.changed]
-    undo_command = format_request_command(outcome.inverse, is_demo=is_demo) if outcome.inverse and not is_undone else ""
+    undo_command = (
+        format_request_command(outcome.inverse, is_demo=is_demo) if outcome.inverse and not is_undone else ""
+    )
     return render_section(
         "Outcome",
         render_definition_list(

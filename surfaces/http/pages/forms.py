@@ -16,8 +16,12 @@ from interlock.approvals.state.card import Card
 from interlock.approvals.state.changes import Change
 from interlock.core.clock import parse_time
 from interlock.core.errors import BadInput, InterlockError, PolicyDenied, Unauthenticated
-from interlock.core.text.excerpts import shorten_middle
-from interlock.core.text.wording import capitalize_sentence, format_count, truncate_words_with_ellipsis
+from interlock.core.text.wording import (
+    capitalize_sentence,
+    format_count,
+    shorten_with_ellipsis,
+    truncate_words_with_ellipsis,
+)
 from interlock.surfaces.change_summary import describe_requested_action, summarize_impact
 from interlock.surfaces.http.pages.change_rights import Refusals
 from interlock.surfaces.http.pages.html import EMPTY_HTML, Html, join_html, render_tag
@@ -152,7 +156,7 @@ def _render_risk_and_effect(card: Card) -> Html:
     """Render what must be in sight whenever the Approve button is. The page repeats it in full."""
     effect = summarize_impact(card.radius)
     if card.findings:
-        effect = shorten_middle(card.findings[0].format_sentence(), _MAX_EFFECT_LENGTH)
+        effect = shorten_with_ellipsis(card.findings[0].format_sentence(), _MAX_EFFECT_LENGTH)
     warning_count = sum(finding.is_harm for finding in card.findings[1:]) + len(card.other_warnings)
     return render_tag(
         "p",

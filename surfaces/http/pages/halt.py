@@ -56,13 +56,14 @@ class HaltForms:
 
     def render_halt_section(self, request: Request, caller: Caller) -> Html:
         """Say whether changes are halted, and offer the switch to those who may use it."""
-        halt_reason = self._backends.require_change_client().read_halt_reason()
+        client = self._backends.require_change_client()
+        halt_reason = client.read_halt_reason()
         csrf = self._auth.csrf.create_token(request, HALT_CSRF_SUBJECT) if caller.login else ""
         can_halt = bool(csrf) and caller.has_scope("request") and self._auth.roles.can_halt_changes(caller)
         link = EMPTY_HTML
-        if can_halt and self._backends.workflow is None and self._backends.url:
+        if can_halt and self._backends.workflow is None and client.approvals_url:
             label = f"{'Resume' if halt_reason else 'Halt'} all changes in the approvals service"
-            link = render_tag("p", render_tag("a", label, href=f"{self._backends.url.rstrip('/')}/changes"))
+            link = render_tag("p", render_tag("a", label, href=f"{client.approvals_url}/changes"))
         if halt_reason:
             return render_error_alert(
                 f"Changes are halted: {halt_reason}", None, link, self._render_resume_form(caller, csrf)

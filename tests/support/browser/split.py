@@ -51,7 +51,7 @@ class SplitInstallation:
 
     def choose_person(self, name):
         """Set whom the provider signs in next."""
-        claims = {"sub": name, "name": NAMES[name], "groups": [GROUPS[name]]}
+        claims = {"sub": name, "name": NAMES[name], "groups": [GROUPS[name]], "email": f"{name}@corp.example"}
         self.provider.claims = {**claims, "auth_time": int(time.time())}
 
     def sign_in(self, name):

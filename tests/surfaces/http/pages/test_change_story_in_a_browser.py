@@ -1,15 +1,21 @@
 """A change's story in Chromium: across both services, and the demo's undo on a phone."""
 
+import json
 import os
 import sys
+from dataclasses import replace
 from pathlib import Path
 
 import pytest
 from sqlalchemy import insert, select
 
+from interlock.core.assessment.model import ChangeFinding
 from interlock.core.store import tables
+from interlock.surfaces.http.pages.change import render_change_page
+from interlock.surfaces.http.pages.forms import ChangePageView
+from interlock.surfaces.http.pages.navigation import Site
 from tests.support.browser.axe import violations
-from tests.support.browser.demo_story import focus_control, play_story, serve_demo, take_picture
+from tests.support.browser.demo_story import focus_control, play_story, serve_demo
 from tests.support.browser.split import serve_split
 
 LONG_REASON = "I compared it with the runbook. " * 43 + "The end."
@@ -18,20 +24,22 @@ LONG_REASON = "I compared it with the runbook. " * 43 + "The end."
 @pytest.fixture(scope="module")
 def split(tmp_path_factory):
     with serve_split(tmp_path_factory.mktemp("story")) as installation:
-        for name in ("ana", "bo"):  # The approvals service knows a requester's groups from their sign-in.
+        for name in (
+            "ana",
+            "bo",
+            "cy",
+        ):  # The approvals service knows a requester's groups from their sign-in.
             installation.sign_in(name).close()
         yield installation
-
-
-def shoot(tab, name):  # SHOT
-    Path(f"/tmp/shots/wt-change/{name}.png").write_bytes(take_picture(tab))  # SHOT
 
 
 def open_as(browser, split, name, url, width=1280):
     """Return a tab in which this person is signed in to both services."""
     split.choose_person(name)
     tab = browser.tab()
-    tab.send("Emulation.setDeviceMetricsOverride", width=width, height=844, deviceScaleFactor=1, mobile=width < 500)
+    tab.send(
+        "Emulation.setDeviceMetricsOverride", width=width, height=844, deviceScaleFactor=1, mobile=width < 500
+    )
     for address in (f"{split.chat_url}/changes", f"{split.approvals_url}/changes", url):
         tab.open(address)
     return tab
@@ -67,25 +75,22 @@ def test_a_joiner_leaves_the_first_requester_cancels_and_nobody_gets_a_dead_butt
     path = f"/changes/{change.id}"
     assert list_buttons(open_as(browser, split, "audrey", split.approvals_url + path)) == []
     ana = open_as(browser, split, "ana", split.chat_url + path)
-    shoot(ana, "joiner")  # SHOT
-    focus_control(ana, "Leave the request", within="main form")
-    ana.script("document.querySelector('#revoke-reason').value = 'not mine after all'")
-    ana.submit()
+    assert list_buttons(ana) == ["Leave the request"]
+    press(ana, "Leave the request", "not mine after all")
     assert "Ana Lopez left the request" in ana.text() and "Needs approval" in ana.text()
     press(ana, "Decide this change")
     assert list_buttons(ana) == ["Deny"] and "You had asked for it, so others decide" in ana.text()
-    shoot(ana, "left")  # SHOT
     bo = open_as(browser, split, "bo", split.chat_url + path)
     press(bo, "Cancel the change", "it mended itself")
     assert "Cancelled" in bo.text() and list_buttons(bo) == []
     wait_for_text(ana, "Withdrawn by Bo Chen (it mended itself)")
     assert "REVOKED" not in ana.text()
-    shoot(ana, "cancelled")  # SHOT
 
 
 def test_a_long_reason_is_kept_and_the_undo_is_one_press_away_and_warns_of_a_later_edit(browser, split):
     split.kube.add("shop", "cart", note="before")
     change = split.request_change("bo", name="cart")
+    assert change.state == "PROPOSED", change.note
     cy = open_as(browser, split, "cy", f"{split.approvals_url}/changes/{change.id}", width=390)
     press(cy, "Approve", LONG_REASON * 2)
     assert "Shorten it to 2,000" in cy.text()
@@ -93,15 +98,26 @@ def test_a_long_reason_is_kept_and_the_undo_is_one_press_away_and_warns_of_a_lat
     press(cy, "Approve", LONG_REASON)
     assert LONG_REASON in cy.text()
     focus_control(cy, "Request the undo")
-    shoot(cy, "applied")  # SHOT
-    split.kube.annotations("shop", "cart")["note"] = "set by hand"
+    split.kube.add("shop", "cart", note="set by hand")
     press(cy, "Request the undo")
     assert cy.script("location.origin") == split.chat_url
     press(cy, "Request the undo")
     wait_for_text(cy, "This undo would overwrite a later edit")
     assert cy.script("document.querySelector('h1').innerText") == "Undo of “annotate cart”"
-    shoot(cy, "overwrite")  # SHOT
     assert violations(cy) == []
+
+
+def test_on_a_phone_a_long_finding_leaves_room_for_the_place_and_the_diff(browser, split):
+    change = split.request_change("bo", annotations={"note": "long finding"})
+    image = "europe-west1-docker.pkg.dev/a-long-project/payments/acquirer@sha256:" + "0f" * 32
+    finding = ChangeFinding(rule="image", level="review", subject="web", text=f"Replaces {image} by {image}.")
+    change = replace(change, card=replace(change.card, findings=(finding,)))
+    view = ChangePageView(Site(), change.requested_at, refusals={"approve": None, "deny": None})
+    tab = browser.tab()
+    tab.send("Emulation.setDeviceMetricsOverride", width=390, height=844, deviceScaleFactor=1, mobile=True)
+    tab.script(f"document.write({json.dumps(render_change_page(change, [], view))}); document.close()")
+    assert is_on_first_screen(tab, ".requester") and is_on_first_screen(tab, ".diff")
+    assert finding.text in tab.text()
 
 
 def test_an_old_open_change_is_listed_and_those_who_may_halt_and_resume(browser, split):
@@ -110,7 +126,9 @@ def test_an_old_open_change_is_listed_and_those_who_may_halt_and_resume(browser,
     with split.runtime.store.write() as connection:
         row = connection.execute(select(tables.change).where(tables.change.c.id == change.id)).one()
         copy = {**row._mapping, "state": "EXPIRED", "digest": None, "requested_at": row.expires_at}
-        connection.execute(insert(tables.change), [{**copy, "id": f"chg-{number:012x}"} for number in range(101)])
+        connection.execute(
+            insert(tables.change), [{**copy, "id": f"chg-{number:012x}"} for number in range(101)]
+        )
     bo = open_as(browser, split, "bo", f"{split.approvals_url}/changes")
     assert bo.script(f"!!document.querySelector('a[href$={change.id}]')") and "Halt all" not in bo.text()
     links = set()
@@ -123,9 +141,7 @@ def test_an_old_open_change_is_listed_and_those_who_may_halt_and_resume(browser,
     ana = open_as(browser, split, "ana", f"{split.chat_url}/changes")
     press(ana, "Halt all changes")
     ana.script("document.querySelector('.halt').open = true")
-    shoot(ana, "list")  # SHOT
     press(ana, "Halt now", "odd requests")
-    shoot(ana, "halted")  # SHOT
     assert violations(ana) == []
     bo.open(f"{split.approvals_url}/changes")
     assert "Changes are halted: odd requests" in bo.text() and "Resume changes" not in bo.text()
@@ -148,22 +164,18 @@ def test_on_a_phone_the_demos_undo_warns_first_and_the_fix_then_says_that_it_was
     with serve_demo(program, {**os.environ, "INTERLOCK_STATE_DIR": str(tmp_path)}) as url:
         tab = browser.tab()
         for step in play_story(tab, url, 390):
-            shoot(tab, f"demo-{step}")  # SHOT
             if step == "approval":
                 assert is_on_first_screen(tab, ".requester") and is_on_first_screen(tab, ".diff .summary")
             if step == "outcome":
                 break
         fix_url = tab.script("location.href")
         press(tab, "Request the undo")
-        shoot(tab, "demo-undo")  # SHOT
         assert tab.script("document.querySelector('h1').innerText") == "Undo of “roll back acquirer”"
         assert "may bring it back" in tab.script("document.querySelector('h1 + .warning').innerText")
         assert "later edit" not in tab.text() and is_on_first_screen(tab, ".diff .summary")
         press(tab, "Continue as demo")
-        shoot(tab, "demo-undo2")  # SHOT
         press(tab, "Approve the undo", "it was not the cause")
         wait_for_text(tab, "applied and read back")
         tab.open(fix_url)
-        shoot(tab, "demo-undone")  # SHOT
         assert "Undone by a later change" in tab.text() and "stayed gone" not in tab.text()
         assert "Request the undo" not in list_buttons(tab) and "To undo" not in tab.text()
