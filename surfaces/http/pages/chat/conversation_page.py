@@ -99,7 +99,7 @@ def render_turn_list(
             render_turn_article(turn_view, is_first=turn_view is turns[0]),
             sharing_form if turn_view is turns[-1] else None,
             id="newest" if turn_view is turns[-1] else None,
-            data_key=str(turn_view.turn.number),
+            data_key=f"turn-{turn_view.turn.number}",
         )
         for turn_view in turns
     )
