@@ -18,6 +18,7 @@ if TYPE_CHECKING:
 
 MAX_PAST_QUESTIONS = 2000
 MAX_INCIDENTS = 50
+_RUNBOOK_TOOLS = ("runbook_search", "runbook_read")
 _ALERT_DATA_MARKER = "\n\nAlert (data from outside"
 
 
@@ -57,6 +58,7 @@ def find_knowledge_gaps(runtime: Runtime, user: Principal) -> tuple[list[Gap], i
     return find_runbook_gaps(
         PastQuestion(past_question.question.partition(_ALERT_DATA_MARKER)[0], past_question.limits)
         for past_question in past_questions
+        if past_question.model_cited_tools.isdisjoint(_RUNBOOK_TOOLS)
     ), len(past_questions)
 
 

@@ -1,4 +1,4 @@
-"""Renders a postmortem as Markdown.
+"""Writes the sections of a postmortem, and renders them as Markdown. Its web page shows the same sections.
 
 Text from outside sources is escaped, so it adds no markup and links only to allowed hosts.
 """
@@ -7,11 +7,13 @@ from __future__ import annotations
 
 import re
 from collections.abc import Collection, Iterable, Iterator
-from typing import TYPE_CHECKING
+from functools import partial
+from typing import TYPE_CHECKING, NamedTuple
 
 from interlock.agent.incidents.fix import describe_fix
-from interlock.agent.incidents.postmortem import Postmortem
+from interlock.agent.incidents.postmortem import Postmortem, PostmortemMoment
 from interlock.core.clock import format_short_age
+from interlock.core.identity.display_names import DisplayNames
 from interlock.core.redaction.markdown_safety import sanitize_markdown
 from interlock.core.text.invisible_chars import escape_invisible_chars
 from interlock.core.text.wording import capitalize_sentence, join_first_names
@@ -24,10 +26,19 @@ if TYPE_CHECKING:
 
 _MARKUP_PATTERN = re.compile(r"([\\`*\[\]|~]|(?<![A-Za-z0-9])_|_(?![A-Za-z0-9]))")
 _EMPTY_SECTION_TEXT = "Nothing was recorded."
+_REPLAY_TIMELINE_TITLE = "While the recording was played (UTC)"
 _RULED_OUT_INTRO = "The automatic diagnosis ruled these out at triage, and its fix alone ended the symptom."
 _NOTHING_RULED_OUT_TEXT = (
     "Nothing is listed, because the incident's fix and later answers do not confirm the automatic diagnosis."
 )
+
+
+class PostmortemSection(NamedTuple):
+    """`title` and `intro` are fixed texts. `bullets` hold text from outside."""
+
+    title: str
+    intro: str
+    bullets: list[str]
 
 
 def render_postmortem_markdown(
@@ -41,45 +52,46 @@ def render_postmortem_markdown(
 
     `decisions` and `answers` come from the incident's chat, and are only for a member of its channel.
     """
-
-    def escape_markdown_text(text: str) -> str:
-        return escape_markdown_line(text, allowed_hosts)
-
-    def format_bullet_list(texts: Iterable[str]) -> list[str]:
-        return [f"- {escape_markdown_text(text)}" for text in texts] or [_EMPTY_SECTION_TEXT]
-
+    escape = partial(escape_markdown_line, allowed_hosts=allowed_hosts)
     incident = postmortem.incident
-    decision_lines = []
-    if decisions:
-        decision_lines = _format_markdown_section(
-            "Decisions, as said in the channel", format_bullet_list(decisions)
-        )
-    answer_lines = []
-    if answers:
-        answer_lines = _format_markdown_section("Later answers in the thread", format_bullet_list(answers))
+    lines = [f"# {escape(incident.title)}", "", *map(escape, describe_incident_outcome(incident))]
+    for section in list_postmortem_sections(postmortem, decisions=decisions, answers=answers):
+        lines += ["", f"## {section.title}"]
+        if section.intro:
+            lines += ["", section.intro]
+        if section.bullets:
+            lines += ["", *(f"- {escape(bullet)}" for bullet in section.bullets)]
+    return "\n".join(lines) + "\n"
+
+
+def list_postmortem_sections(
+    postmortem: Postmortem, *, decisions: Collection[str] = (), answers: Collection[str] = ()
+) -> Iterator[PostmortemSection]:
+    yield _build_section("Impact", _describe_incident_impact(postmortem))
+    replay_moments = [
+        moment for moment in postmortem.timeline if postmortem.is_on_recording and moment.is_own_time
+    ]
+    moments = [moment for moment in postmortem.timeline if moment not in replay_moments]
+    yield _build_section("Timeline (UTC)", _format_timeline_lines(moments, postmortem.names))
+    if replay_moments:
+        yield _build_section(_REPLAY_TIMELINE_TITLE, _format_timeline_lines(replay_moments, postmortem.names))
     causes = list(postmortem.causes)
     if postmortem.model_finding:
         causes.insert(0, f"The model's finding at triage: {postmortem.model_finding}")
-    ruled_out_lines = [_NOTHING_RULED_OUT_TEXT]
-    if postmortem.ruled_out:
-        ruled_out_lines = [_RULED_OUT_INTRO, "", *format_bullet_list(postmortem.ruled_out)]
-    lines = [
-        f"# {escape_markdown_text(incident.title)}",
-        "",
-        *map(escape_markdown_text, describe_incident_outcome(incident)),
-        "",
-        *_format_markdown_section("Impact", format_bullet_list(_describe_incident_impact(postmortem))),
-        *_format_markdown_section("Timeline (UTC)", format_bullet_list(_format_timeline_lines(postmortem))),
-        *_format_markdown_section("Cause", format_bullet_list(causes)),
-        *answer_lines,
-        *_format_markdown_section(
-            "What was done, and by whom", format_bullet_list(_describe_changes_and_fix(postmortem))
-        ),
-        *decision_lines,
-        *_format_markdown_section("Ruled out", ruled_out_lines),
-        *_format_markdown_section("Links", format_bullet_list(_format_postmortem_links(postmortem))),
-    ]
-    return "\n".join(lines).rstrip() + "\n"
+    yield _build_section("Cause", causes)
+    if answers:
+        yield _build_section("Later answers in the thread", answers)
+    yield _build_section("What was done, and by whom", _describe_changes_and_fix(postmortem))
+    if decisions:
+        yield _build_section("Decisions, as said in the channel", decisions)
+    ruled_out_intro = _RULED_OUT_INTRO if postmortem.ruled_out else _NOTHING_RULED_OUT_TEXT
+    yield PostmortemSection("Ruled out", ruled_out_intro, [*postmortem.ruled_out])
+    yield _build_section("Links", _format_postmortem_links(postmortem))
+
+
+def _build_section(title: str, texts: Iterable[str]) -> PostmortemSection:
+    bullets = list(texts)
+    return PostmortemSection(title, "" if bullets else _EMPTY_SECTION_TEXT, bullets)
 
 
 def escape_markdown_line(text: str, allowed_hosts: Collection[str]) -> str:
@@ -88,10 +100,6 @@ def escape_markdown_line(text: str, allowed_hosts: Collection[str]) -> str:
         _MARKUP_PATTERN.sub(r"\\\1", escape_invisible_chars(" ".join(text.split()), multiline=False)),
         allowed_hosts,
     )
-
-
-def _format_markdown_section(title: str, rows: list[str]) -> list[str]:
-    return [f"## {title}", "", *rows, ""]
 
 
 def describe_incident_outcome(incident: Incident) -> Iterator[str]:
@@ -131,10 +139,10 @@ def _describe_incident_impact(postmortem: Postmortem) -> Iterator[str]:
     )
 
 
-def _format_timeline_lines(postmortem: Postmortem) -> Iterator[str]:
-    for moment in postmortem.timeline:
-        principal_suffix = f" ({postmortem.names.replace_ids(moment.principal)})" if moment.principal else ""
-        yield f"{moment.at:%Y-%m-%d %H:%M:%S} {postmortem.names.replace_ids(moment.text)}{principal_suffix}"
+def _format_timeline_lines(moments: Iterable[PostmortemMoment], names: DisplayNames) -> Iterator[str]:
+    for moment in moments:
+        principal_suffix = f" ({names.replace_ids(moment.principal)})" if moment.principal else ""
+        yield f"{moment.at:%Y-%m-%d %H:%M:%S} {names.replace_ids(moment.text)}{principal_suffix}"
 
 
 def _describe_changes_and_fix(postmortem: Postmortem) -> Iterator[str]:

@@ -11,6 +11,7 @@ from __future__ import annotations
 import csv
 import io
 import re
+from collections.abc import Iterable
 from urllib.parse import quote
 
 from rich.cells import cell_len
@@ -82,11 +83,14 @@ def list_csv_hints(table: ResultTable) -> list[str]:
 
 def render_csv(table: ResultTable) -> str:
     """Each caution is the title of an empty column, so it stays on top and the file stays a plain table."""
-    output = io.StringIO()
-    writer = csv.writer(output, quoting=csv.QUOTE_NONNUMERIC)
-    writer.writerow(map(_convert_csv_cell, (*table.columns, *table.cautions)))
     padding = [""] * len(table.cautions)
-    writer.writerows([*map(_convert_csv_cell, row), *padding] for row in table.rows)
+    rows = [(*table.columns, *table.cautions), *((*row, *padding) for row in table.rows)]
+    return "".join(map(format_csv_row, rows))
+
+
+def format_csv_row(cells: Iterable[Cell]) -> str:
+    output = io.StringIO()
+    csv.writer(output, quoting=csv.QUOTE_NONNUMERIC).writerow(map(_convert_csv_cell, cells))
     return output.getvalue()
 
 

@@ -6,9 +6,10 @@ Every read returns the view of `view`, which holds only what the reader may see.
 from __future__ import annotations
 
 import logging
-from collections.abc import Collection, Mapping, Sequence
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import replace
 from functools import partial
+from itertools import islice
 from typing import TYPE_CHECKING
 
 from pydantic import JsonValue
@@ -144,21 +145,27 @@ class IncidentClient:
         self, principal: Principal, *, states: Collection[AlertStatus] = (), limit: int = 50
     ) -> list[Incident]:
         """Return the incidents that the principal may see. Incidents with the newest alerts come first."""
+        views = islice(self.iter_views(principal, states=states), limit)
+        return sorted(views, key=lambda view: view.joined_at, reverse=True)
+
+    def iter_views(
+        self,
+        principal: Principal,
+        *,
+        states: Collection[AlertStatus] = (),
+        before: str = "",
+        words: Collection[str] = (),
+    ) -> Iterator[Incident]:
+        """Yield the principal's view of each incident that `IncidentStore.list` selects."""
         viewer = IncidentViewer.from_reader(self._runtime, principal)
         # The reader's alerts may have ended while others still fire.
         stored_states = () if "resolved" in states else states
-        view_by_id: dict[str, Incident] = {}
-        offset = 0
-        while len(view_by_id) < limit:
-            page = self.incidents.list(states=stored_states, limit=_PAGE_SIZE, offset=offset)
-            for incident in page:
-                view = viewer.restrict_incident(incident) if len(view_by_id) < limit else None
-                if view and (not states or view.state in states):
-                    view_by_id[incident.id] = view
+        while page := self.incidents.list(states=stored_states, limit=_PAGE_SIZE, before=before, words=words):
+            views = filter(None, map(viewer.restrict_incident, page))
+            yield from (view for view in views if not states or view.state in states)
             if len(page) < _PAGE_SIZE:
-                break
-            offset += _PAGE_SIZE
-        return sorted(view_by_id.values(), key=lambda view: view.joined_at, reverse=True)
+                return
+            before = page[-1].id
 
     def get_whole(self, principal: Principal, id: str) -> Incident:
         """Return an incident as `get` does, but raise PolicyDenied if the principal may read only a part."""

@@ -72,17 +72,28 @@ def list_incident_changes(
 ) -> list[Change]:
     """Return the changes that belong to an incident and that `principal` may see, oldest first.
 
-    These were requested in its conversation, or in its cluster and namespaces while it was open. Only the
-    newest 200 changes are searched.
+    These were requested or joined in its conversation, as on its page, or were requested in its cluster and
+    namespaces while it was open. For the latter, only the newest 200 changes are searched.
     """
-    approvals = runtime.approvals
-    if approvals is None:
+    if runtime.approvals is None:
         return []
-    return [
-        change
-        for change in reversed(approvals.change_client.list_visible_changes(principal, limit=200))
-        if is_change_part_of_incident(change, incident)
-    ]
+    changes = {change.id: change for change in reversed(list_thread_changes(runtime, incident, principal))}
+    for change in reversed(runtime.approvals.change_client.list_visible_changes(principal, limit=200)):
+        if change.conversation != incident.thread_conversation and is_change_part_of_incident(
+            change, incident
+        ):
+            changes[change.id] = change
+    return sorted(changes.values(), key=lambda change: change.requested_at)
+
+
+def list_thread_changes(
+    runtime: IncidentServices, incident: Incident, principal: Principal
+) -> Sequence[Change]:
+    """Return the changes of the incident's conversation, newest first. A request gives the change that it joined."""
+    if runtime.approvals is None:
+        return []
+    client = runtime.approvals.change_client
+    return client.list_visible_changes(principal, limit=200, conversation=incident.thread_conversation)
 
 
 def is_change_part_of_incident(change: Change, incident: Incident) -> bool:

@@ -16,7 +16,7 @@ from interlock.agent.answers.answer import DiagnosisOut
 from interlock.agent.answers.finding import Finding
 from interlock.agent.answers.stored import parse_stored_answer
 from interlock.agent.incidents.answers import join_briefs, list_standing_findings, list_turns_since_triage
-from interlock.agent.incidents.fix import list_incident_changes
+from interlock.agent.incidents.fix import list_incident_changes, list_thread_changes
 from interlock.agent.incidents.incident import Incident
 from interlock.agent.incidents.ruled_out import list_confirmed_exclusions
 from interlock.agent.incidents.store import IncidentStore
@@ -38,6 +38,8 @@ class PostmortemMoment:
     at: datetime
     text: str
     principal: str = ""
+    is_own_time: bool = False
+    """Whether Interlock's clock gave the time. On a recording, that is another clock than the cluster's."""
 
 
 @dataclass(frozen=True)
@@ -58,6 +60,7 @@ class Postmortem:
     model_finding: str = ""
     symptom: str = ""
     names: DisplayNames = field(default_factory=DisplayNames)
+    is_on_recording: bool = False
 
     def to_json(self) -> dict[str, JsonValue]:
         """Return the postmortem in the JSON shape that docs/reference/json.md describes."""
@@ -87,10 +90,11 @@ def assemble_postmortem(
     verdict = answer.verdict
     finding = answer.finding or Finding(causes=tuple(verdict.cause_chain if verdict else ()))
     concurrent_changes = list_incident_changes(runtime, incident, reader)
-    changes = _select_own_changes(runtime, incident, concurrent_changes)
+    changes = _select_own_changes(runtime, incident, reader, concurrent_changes)
     ruled_out = list_confirmed_exclusions(incident, turns[0], turns[1:], concurrent_changes) if turns else []
     moments = [
         *_iter_diagnosis_timeline_entries(verdict, incident),
+        *_iter_suspect_timeline_entries(finding),
         *_iter_alert_timeline_entries(incident),
         *_iter_event_timeline_entries(incident),
         *_iter_change_timeline_entries(changes),
@@ -104,6 +108,7 @@ def assemble_postmortem(
         names=load_display_names(runtime.store, runtime.people),
         timeline=sorted(moments, key=lambda moment: moment.at),
         changes=changes,
+        is_on_recording=runtime.recording is not None,
         links=_collect_alert_links(incident),
         evidence=[f"{citation.id} {citation.tool} {citation.ref}" for citation in answer.evidence],
         model_finding="" if answer.is_built_in else join_briefs(standing_findings),
@@ -111,14 +116,16 @@ def assemble_postmortem(
 
 
 def _select_own_changes(
-    runtime: IncidentServices, incident: Incident, changes: Sequence[Change]
+    runtime: IncidentServices, incident: Incident, reader: Principal, changes: Sequence[Change]
 ) -> list[Change]:
-    """Leave out the changes that were requested in the conversation of another incident."""
+    """Leave out the changes that were requested in the conversation of another incident, and not joined in this one's."""
+    joined_ids = {change.id for change in list_thread_changes(runtime, incident, reader)}
     incidents = IncidentStore(runtime.store, runtime.clock)
     return [
         change
         for change in changes
-        if change.conversation in ("", incident.conversation)
+        if not change.conversation
+        or change.id in joined_ids
         or incidents.find_id_by_conversation(change.conversation) in (None, incident.id)
     ]
 
@@ -138,6 +145,13 @@ def _iter_diagnosis_timeline_entries(
             yield PostmortemMoment(at, event.text)
 
 
+def _iter_suspect_timeline_entries(finding: Finding) -> Iterator[PostmortemMoment]:
+    if finding.suspect:
+        yield PostmortemMoment(finding.suspect.at, f"Suspect change: {finding.suspect.label}")
+    if finding.suspect and finding.onset:
+        yield PostmortemMoment(finding.onset, "The symptom began")
+
+
 def _iter_alert_timeline_entries(incident: Incident) -> Iterator[PostmortemMoment]:
     for started_at in sorted({alert.starts_at for alert in incident.alerts}):
         names = dict.fromkeys(alert.title for alert in incident.alerts if alert.starts_at == started_at)
@@ -148,16 +162,21 @@ def _iter_event_timeline_entries(incident: Incident) -> Iterator[PostmortemMomen
     for event in incident.events:
         # Only the first sentence is needed, because the cause has its own section.
         text = f"triaged: {event.text.partition('. ')[0]}" if event.kind == "triaged" else event.text
-        yield PostmortemMoment(event.at, text, event.principal)
+        yield PostmortemMoment(event.at, text, event.principal, is_own_time=True)
 
 
 def _iter_change_timeline_entries(changes: Sequence[Change]) -> Iterator[PostmortemMoment]:
     for change in changes:
         description = f"{change.action} of {change.target} ({change.id})"
-        yield PostmortemMoment(change.requested_at, f"asked for {description}", ", ".join(change.requesters))
+        yield PostmortemMoment(
+            change.requested_at, f"asked for {description}", ", ".join(change.requesters), is_own_time=True
+        )
         for decision in change.decisions:
             yield PostmortemMoment(
-                decision.at, f"decided on {description}: {decision.verdict}", decision.principal
+                decision.at,
+                f"decided on {description}: {decision.verdict}",
+                decision.principal,
+                is_own_time=True,
             )
         for milestone in change.follow_up.milestones if change.follow_up else ():
             yield PostmortemMoment(milestone.at, f"{change.id}: {milestone.text}")

@@ -6,6 +6,7 @@ It reads one incident or a list, and updates single fields. The `intake` module 
 from __future__ import annotations
 
 import json
+import re
 from collections.abc import Collection, Mapping, Sequence
 from contextlib import AbstractContextManager
 from dataclasses import replace
@@ -13,7 +14,21 @@ from datetime import datetime
 from typing import Any
 
 from pydantic import JsonValue
-from sqlalchemy import Connection, Row, Select, case, func, insert, select, tuple_, update
+from sqlalchemy import (
+    ColumnElement,
+    Connection,
+    Row,
+    Select,
+    Text,
+    case,
+    exists,
+    func,
+    insert,
+    literal,
+    select,
+    tuple_,
+    update,
+)
 
 from interlock.agent.incidents.grouping import JOIN_WINDOW
 from interlock.agent.incidents.incident import (
@@ -38,6 +53,7 @@ from interlock.core.store import Store
 from interlock.core.store.bulk import iter_chunks
 from interlock.core.store.conversations import INCIDENT_CONVERSATION_PREFIX
 from interlock.core.store.tables import incident, incident_alert, incident_event, posted, speaker
+from interlock.core.store.text_search import match_all_words
 
 MAX_LOADED_ALERTS = 1_000
 MAX_PRINCIPAL_LENGTH = 256
@@ -183,16 +199,29 @@ class IncidentStore:
         since: datetime | None = None,
         cluster: str | None = None,
         limit: int = 50,
-        offset: int = 0,
+        before: str = "",
+        words: Collection[str] = (),
     ) -> list[Incident]:
-        """Return incidents without their alerts and timelines. Incidents with the newest alerts come first."""
+        """Return incidents without their alerts and timelines. Incidents with the newest alerts come first.
+
+        The list begins after the incident with the id `before`. `words` narrows it to the incidents in which some
+        reader may find each word, so the caller must still search that reader's view.
+        """
         query = (
             select(incident, _FIRING_COUNT_SUBQUERY)
             .where(_IS_NOT_MERGED)
-            .order_by(incident.c.joined_at.desc())
+            .order_by(incident.c.joined_at.desc(), incident.c.id.desc())
             .limit(limit)
-            .offset(offset)
         )
+        if before:
+            joined_at = (
+                select(incident.c.joined_at).where(incident.c.id == before).correlate(None).scalar_subquery()
+            )
+            query = query.where(
+                tuple_(incident.c.joined_at, incident.c.id) < tuple_(joined_at, literal(before))
+            )
+        for word in re.findall("[a-z0-9]+", " ".join(words).casefold()):
+            query = query.where(_build_word_condition(word))
         if states:
             query = query.where(incident.c.state.in_(states))
         if cluster is not None:
@@ -368,4 +397,22 @@ def _parse_incident_row(
         firing=row.firing,
         alerts=alerts,
         events=tuple(events),
+    )
+
+
+def _build_word_condition(word: str) -> ColumnElement[bool]:
+    """A reader's title may come from any alert, and their brief from any event."""
+    columns = (
+        incident.c.id,
+        incident.c.title,
+        incident.c.brief,
+        incident.c.cluster,
+        incident.c.namespaces.cast(Text),
+    )
+    in_alerts = match_all_words([word], incident_alert.c.labels.cast(Text))
+    in_events = match_all_words([word], incident_event.c.text)
+    return (
+        match_all_words([word], *columns)
+        | exists().where(incident_alert.c.incident == incident.c.id, in_alerts)
+        | exists().where(incident_event.c.incident == incident.c.id, in_events)
     )

@@ -22,13 +22,13 @@ from interlock.core.store.tables import audit, decision
 
 REASON_DIGEST_FIELD = "reason_sha256"
 _DECISION_KINDS = ("change.approve", "change.vote", "change.deny")
-_SALT_LENGTH = 32
+SALT_LENGTH = 32
 _CHANGED_REASON = Reason("[the stored reason was changed after the decision]")
 
 
 def build_reason_fields(reason: str, signature: str) -> dict[str, JsonValue]:
     """Return the field for a decision's record. Its signature is the salt, because only the key can compute it."""
-    return {REASON_DIGEST_FIELD: _compute_digest(Reason(reason, signature[:_SALT_LENGTH]))}
+    return {REASON_DIGEST_FIELD: compute_reason_digest(Reason(reason, signature[:SALT_LENGTH]))}
 
 
 def add_reason(store: Store, record: Record, names: Mapping[str, str]) -> Record:
@@ -46,7 +46,7 @@ def add_reason(store: Store, record: Record, names: Mapping[str, str]) -> Record
     reason = _parse_reason(cast("Row", row), row.signature)
     if REASON_DIGEST_FIELD not in record.body:
         return replace(record, reason=Reason(reason.text) if reason.text else None)
-    is_unchanged = record.body[REASON_DIGEST_FIELD] == _compute_digest(reason)
+    is_unchanged = record.body[REASON_DIGEST_FIELD] == compute_reason_digest(reason)
     return replace(record, reason=reason if is_unchanged else _CHANGED_REASON)
 
 
@@ -57,7 +57,9 @@ def find_record_with_changed_reason(store: Store) -> Record | None:
         # The records come first, so that a decision which is made meanwhile cannot seem to be missing.
         records = [parse_audit_row(cast("Row", row)) for row in connection.execute(query)]
         rows = connection.execute(select(decision))
-        stored_digests = {_compute_digest(_parse_reason(cast("Row", row), row.signature)) for row in rows}
+        stored_digests = {
+            compute_reason_digest(_parse_reason(cast("Row", row), row.signature)) for row in rows
+        }
     for record in records:
         if REASON_DIGEST_FIELD in record.body and str(record.body[REASON_DIGEST_FIELD]) not in stored_digests:
             return record
@@ -66,8 +68,8 @@ def find_record_with_changed_reason(store: Store) -> Record | None:
 
 def _parse_reason(row: Row, signature: object) -> Reason:
     body = view_json(parse_json_or_none(get_row_body_bytes(row).decode(errors="replace")))
-    return Reason(body.get_text("reason"), str(signature)[:_SALT_LENGTH])
+    return Reason(body.get_text("reason"), str(signature)[:SALT_LENGTH])
 
 
-def _compute_digest(reason: Reason) -> str:
+def compute_reason_digest(reason: Reason) -> str:
     return sha256((reason.salt + reason.text).encode(errors="replace")).hexdigest()

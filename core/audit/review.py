@@ -4,7 +4,6 @@ chain.
 
 from __future__ import annotations
 
-from collections.abc import Callable
 from dataclasses import replace
 from pathlib import Path
 
@@ -16,30 +15,15 @@ from interlock.core.audit.search import AuditSelection, find_audit_records
 from interlock.core.audit.settings import AuditSettings
 
 
-def read_latest_audit_records(
-    audit_log: AuditLog,
-    limit: int,
-    *,
-    reader: str,
-    selection: AuditSelection | None = None,
-    filter_records: Callable[[list[Record]], list[Record]] = list,
-) -> list[Record]:
+def read_latest_audit_records(audit_log: AuditLog, limit: int, *, reader: str) -> list[Record]:
     """Return the newest records, oldest first, with pseudonyms replaced by the names that are still known.
 
-    `filter_records` gets the log page by page, until it has kept `limit` records.
     The read by `reader` is itself written to the audit log.
     """
     names = audit_log.names()
-    selection = selection or AuditSelection()
-    records: list[Record] = []
-    while len(records) < limit and (page := find_audit_records(audit_log, selection, limit)):
-        named_records = [
-            replace(record, body=replace_pseudonyms_with_names(record.body, names)) for record in page
-        ]
-        records = [*filter_records(named_records), *records][-limit:]
-        selection = replace(selection, before_seq=page[0].seq)
+    records = find_audit_records(audit_log, AuditSelection(), limit) if limit > 0 else []
     audit_log.note("audit.read", {"principal": reader, "what": "tail", "records": len(records)})
-    return records
+    return [replace(record, body=replace_pseudonyms_with_names(record.body, names)) for record in records]
 
 
 def verify_audit_log(

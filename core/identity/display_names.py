@@ -68,15 +68,17 @@ class DisplayNames:
         return _ID_PATTERN.sub(lambda match: self.format_name(match[0]), text)
 
 
-def load_display_names(store: Store, people: IdentityMap | None = None) -> DisplayNames:
-    """Read the names of all who have signed in, in one query. If the database is down, ids are shown."""
+def load_display_names(
+    store: Store, people: IdentityMap | None = None, *, fallback: DisplayNames | None = None
+) -> DisplayNames:
+    """Read the names of all who have signed in, in one query. If the database is down, `fallback` or ids count."""
     people = people or IdentityMap({})
     query = select(signin.c.principal, signin.c.name).where(signin.c.name != "").order_by(signin.c.at)
     try:
         with store.read() as connection:
             rows = connection.execute(query).all()
     except StoreFailed:
-        return DisplayNames()
+        return fallback or DisplayNames()
     # Names are cleaned again, because the chat side can write any text into these rows.
     name_by_person = {people.get_canonical_id(row.principal): clean_display_name(row.name) for row in rows}
     persons_by_reading: dict[str, list[str]] = defaultdict(list)

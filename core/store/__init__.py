@@ -14,6 +14,7 @@ import threading
 import time
 from collections.abc import Iterator
 from contextlib import closing, contextmanager
+from contextvars import ContextVar
 from functools import cached_property
 from pathlib import Path
 
@@ -44,6 +45,8 @@ _DOCTOR_HINT = "see `interlock doctor`"
 _READ_ONLY_HINT = "check that store.url leads to the primary server, and that its disk has room"
 
 SQLITE_FILE = "interlock.db"
+FAILS_FAST = ContextVar("fails_fast", default=False)
+"""Set for work that reports an outage, and so must not wait for its end."""
 
 
 class Store:
@@ -160,7 +163,7 @@ class Store:
                 if not self.is_shared:
                     raise
                 outage_start = self._unreachable_since = self._unreachable_since or time.monotonic()
-                if time.monotonic() - outage_start >= wait_seconds:
+                if time.monotonic() - outage_start >= wait_seconds or FAILS_FAST.get():
                     raise StoreAway(_convert_to_store_error(error).message, hint=_DOCTOR_HINT) from error
                 time.sleep(_RETRY_DELAY_SECONDS)
             else:

@@ -152,8 +152,20 @@ def build_auth_setup(
         roles,
         configured_tokens,
         _is_served_over_https(settings),
-        lambda: load_display_names(store, people) if identity.oidc else DisplayNames(),
+        _build_name_loader(store, people) if identity.oidc else DisplayNames,
     )
+
+
+def _build_name_loader(store: Store, people: IdentityMap) -> Callable[[], DisplayNames]:
+    """While the database is down, the names that were read last are shown."""
+    names = DisplayNames()
+
+    def load_names() -> DisplayNames:
+        nonlocal names
+        names = load_display_names(store, people, fallback=names)
+        return names
+
+    return load_names
 
 
 def build_sign_in_recorder(

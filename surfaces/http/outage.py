@@ -1,8 +1,8 @@
 """Middleware that responds with 503 and Retry-After while the database server is unreachable, before any work
 starts.
 
-Work that is already running waits for the server instead (`Store.wait_seconds`). Probes and metrics respond
-as usual.
+Work that is already running waits for the server instead (`Store.wait_seconds`). Probes, metrics and
+the health page still respond.
 """
 
 from __future__ import annotations
@@ -12,7 +12,7 @@ from fastapi.responses import JSONResponse
 from starlette.concurrency import run_in_threadpool
 
 from interlock.core.errors import StoreAway, StoreFailed
-from interlock.core.store import Store
+from interlock.core.store import FAILS_FAST, Store
 from interlock.surfaces.auth.security_middleware import (
     METRICS_PATH,
     PROBE_PATHS,
@@ -27,6 +27,7 @@ from interlock.surfaces.error_responses import (
     build_error_body,
     build_retry_after_header,
 )
+from interlock.surfaces.http.pages.navigation import HEALTH_NAV
 from interlock.surfaces.http.pages.responses import read_form
 
 # The caller is not authenticated yet. The server's own error names its address, so that error goes only to
@@ -56,6 +57,9 @@ class OutageGate:
             ):
                 await run_in_threadpool(self._store.ping)
         except StoreFailed as error:
+            if scope["path"] == HEALTH_NAV.path:
+                await self._serve_without_waiting(scope, receive, send)
+                return
             request = Request(scope, receive)
             attach_error_to_request(request, error)
             await read_form(request)
@@ -65,3 +69,10 @@ class OutageGate:
             )
         else:
             await self._app(scope, receive, send)
+
+    async def _serve_without_waiting(self, scope: Scope, receive: Receive, send: Send) -> None:
+        token = FAILS_FAST.set(True)
+        try:
+            await self._app(scope, receive, send)
+        finally:
+            FAILS_FAST.reset(token)

@@ -8,8 +8,9 @@ error responses are the same as those of `interlock serve`.
 
 from __future__ import annotations
 
+import asyncio
 from collections.abc import AsyncIterator, Sequence
-from contextlib import asynccontextmanager
+from contextlib import asynccontextmanager, suppress
 from functools import partial
 from pathlib import Path
 
@@ -22,8 +23,10 @@ from interlock.approvals.bootstrap import Approvals, resolve_signing_key_path
 from interlock.approvals.settings import ApprovalsSettings
 from interlock.approvals.state.changes import Change
 from interlock.approvals.state.follow_ups import FollowUpStore, PresentState
+from interlock.approvals.state.presence import HEARTBEAT_SECONDS, write_heartbeat
 from interlock.core.audit import AuditLog
 from interlock.core.clock import SystemClock
+from interlock.core.errors import StoreFailed
 from interlock.core.identity import Principal, local_principal
 from interlock.core.identity.settings import IdentitySettings
 from interlock.core.key_files import read_key_file
@@ -63,6 +66,13 @@ def load_unrestricted_state(
     return state if state and state.is_for_all_askers else None
 
 
+async def _write_heartbeats(store: Store) -> None:
+    while True:
+        with suppress(StoreFailed):
+            await run_in_threadpool(write_heartbeat, store, SystemClock().now())
+        await asyncio.sleep(HEARTBEAT_SECONDS)
+
+
 def create_approvals_app(
     approvals: Approvals,
     settings: Settings,
@@ -99,7 +109,9 @@ def create_approvals_app(
     async def manage_lifespan(_: FastAPI) -> AsyncIterator[None]:
         if approvals.worker:
             approvals.worker.start()
+        heartbeats = asyncio.create_task(_write_heartbeats(store))
         yield
+        heartbeats.cancel()
         await run_in_threadpool(approvals.close)
         auth.signins.flush_failure_summary(shutting_down=True)
 

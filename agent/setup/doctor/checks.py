@@ -39,10 +39,11 @@ from interlock.agent.setup.doctor.stored_results import (
 )
 from interlock.agent.setup.doctor.unredacted_search import check_unredacted_search
 from interlock.approvals.settings import ApprovalsSettings
+from interlock.approvals.state.presence import describe_absent_service
 from interlock.core.audit.review import verify_audit_log
 from interlock.core.audit.settings import AuditSettings
 from interlock.core.clock import SystemClock
-from interlock.core.errors import BadInput, InterlockError, StoreFailed
+from interlock.core.errors import BadInput, InterlockError, StoreAway, StoreFailed
 from interlock.core.evidence.gaps import format_unread
 from interlock.core.identity.settings import IdentitySettings
 from interlock.core.policy.settings import PolicySettings
@@ -159,6 +160,9 @@ def _check_store_and_audit_log(runtime: SourceServices, *, is_for_page: bool) ->
         return
     try:
         probe_writes(runtime.store, SystemClock().now())
+    except StoreAway as error:
+        yield Health("store", "fail", error.message, "check that the server runs and accepts store.url")
+        return
     except StoreFailed as error:
         yield Health("store", "fail", f"it refuses writes: {error.message}", error.hint or "")
     else:
@@ -242,7 +246,7 @@ def _check_approvals_setup(runtime: SourceServices, *, is_demo: bool) -> Iterato
     if settings.get_section(PolicySettings).access.approve and not approvals_settings.solo:
         yield from _check_signin_addresses(runtime)
     if approvals_settings.split:
-        yield Health("changes", "ok", "this process only takes requests")
+        yield _check_approvals_service(runtime)
     elif approvals_settings.clusters or runtime.replay:
         cluster_list = (
             ", ".join(approvals_settings.clusters) or "no cluster: a replay, on which nothing is executed"
@@ -257,6 +261,14 @@ def _check_approvals_setup(runtime: SourceServices, *, is_demo: bool) -> Iterato
     yield from check_night_rule(settings)
     yield from check_forge_health(runtime)
     yield from _check_declared_requests(settings, approvals_settings)
+
+
+def _check_approvals_service(runtime: SourceServices) -> Health:
+    if absence := describe_absent_service(runtime.store, SystemClock().now()):
+        return Health(
+            "changes", "fail", absence, "start `interlock approvals` on this database, or read its log"
+        )
+    return Health("changes", "ok", "this process only takes requests, and the approvals service is running")
 
 
 def _check_declared_requests(settings: Settings, approvals_settings: ApprovalsSettings) -> Iterator[Health]:

@@ -7,7 +7,7 @@ from __future__ import annotations
 import json
 import sys
 from pathlib import Path
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, BinaryIO
 
 import click
 
@@ -109,8 +109,10 @@ def audit() -> None:
 
 
 @audit.command(
-    epilog="\b\nExamples:\n  interlock audit verify\n  interlock audit verify --public-key audit.pub --json"
+    epilog="\b\nExamples:\n  interlock audit verify\n  interlock audit verify --public-key audit.pub --json\n"
+    "  interlock audit verify audit-log-2026-03-31.jsonl"
 )
+@click.argument("file", required=False, type=click.File("rb"))
 @click.option(
     "--public-key",
     type=click.Path(path_type=Path, exists=True, dir_okay=False),
@@ -120,12 +122,23 @@ def audit() -> None:
 @add_demo_flags
 @add_config_option
 @add_json_option
-def verify(config: Path | None, demo: bool, as_json: bool, public_key: Path | None) -> None:
-    """Verify the hash chain against the signed checkpoints; exit code 1 if verification fails."""
+def verify(
+    file: BinaryIO | None, config: Path | None, demo: bool, as_json: bool, public_key: Path | None
+) -> None:
+    """Verify the hash chain against the signed checkpoints; exit code 1 if verification fails.
+
+    With FILE, verify a whole export in JSON lines instead. That needs no database, and uses no checkpoints.
+    """
+    from interlock.core.audit.export_file import verify_export
     from interlock.surfaces.cli.audit_session import open_audit_session
 
-    with open_audit_session(config, demo=demo, must_exist=not demo) as session:
-        verification, problems = session.verify_against_checkpoints(public_key)
+    if file and public_key:
+        raise BadInput("an export has no checkpoints", hint="leave out --public-key")
+    if file:
+        verification, problems = verify_export(file), list[str]()
+    else:
+        with open_audit_session(config, demo=demo, must_exist=not demo) as session:
+            verification, problems = session.verify_against_checkpoints(public_key)
     for problem in problems:
         click.echo(format_unread(problem), err=True)
     if as_json:
@@ -138,6 +151,11 @@ def verify(config: Path | None, demo: bool, as_json: bool, public_key: Path | No
         click.echo(
             json.dumps({**summary, "broken_at": verification.broken_at, "problem": verification.problem})
         )
+    elif verification.intact and file:
+        click.echo(f"ok: {verification.records} records, head {verification.head}")
+        click.echo(
+            f"It is this installation's log if `interlock audit show {verification.records}` has that hash."
+        )
     elif verification.intact:
         unsealed_count = verification.records - (verification.sealed or 0)
         seal_status = f"sealed up to {verification.sealed}" if verification.sealed else "not sealed yet"
@@ -147,7 +165,7 @@ def verify(config: Path | None, demo: bool, as_json: bool, public_key: Path | No
     if not verification.intact:
         raise InterlockError(
             f"the audit log failed verification: {verification.problem}",
-            hint="save an unchanged copy of the database",
+            hint="download it again" if file else "save an unchanged copy of the database",
         )
 
 

@@ -75,12 +75,15 @@ class ListFilter:
             links.append(render_tag("a", "Older", href=older_url, rel="next"))
         return page[:size], render_tag("p", *links, class_="onward") if links else EMPTY_HTML
 
-    def render_no_match_note(self, path: str, subject: str, format_value: Callable[[str], str] = str) -> Html:
-        """Say what was searched, such as: No incidents match “disk”, state firing."""
-        terms = ", ".join(
+    def describe_search(self, format_value: Callable[[str], str] = str) -> str:
+        return ", ".join(
             f"“{value}”" if name == "q" else f"{name} {format_value(value)}"
             for name, value in self.criteria.items()
         )
+
+    def render_no_match_note(self, path: str, subject: str, format_value: Callable[[str], str] = str) -> Html:
+        """Say what was searched, such as: No incidents match “disk”, state firing."""
+        terms = self.describe_search(format_value)
         older = "older " if self.before else ""
         text = f"No {older}{subject} match {terms}. " if terms else f"There are no {older}{subject}. "
         return render_tag("p", text, render_tag("a", "Show all", href=path), role="status")

@@ -93,13 +93,14 @@ def run_server(app, settings):
 
 @contextmanager
 def serve_split(folder, *, oidc=None, ports=None, **extra_sections):
-    """`oidc` and `ports` are for another provider than the fake one."""
+    """`oidc` and `ports` are for another provider than the fake one, and name the chat first."""
     chat_port, approvals_port = ports or (free_port(), free_port())
     chat_url, approvals_url = f"http://localhost:{chat_port}", f"http://127.0.0.1:{approvals_port}"
     with ExitStack() as stack:
         provider, kube = stack.enter_context(Provider()), stack.enter_context(changing_kube())
         split = SplitInstallation(chat_url, approvals_url, provider, kube)
-        oidc = oidc or {"issuer": provider.issuer, "audience": "interlock", "client_id": "interlock"}
+        fake_oidc = {"issuer": provider.issuer, "audience": "interlock", "client_id": "interlock"}
+        chat_oidc, approvals_oidc = oidc or (fake_oidc, fake_oidc)
         access = {
             "ask": ["sre", "dev", "audit"],
             "request": ["sre", "dev"],
@@ -108,13 +109,14 @@ def serve_split(folder, *, oidc=None, ports=None, **extra_sections):
         }
         shared_sections = {
             **sections(kube.url, None, url=approvals_url, poll_seconds=1),
-            "identity": {"oidc": oidc},
+            "identity": {"oidc": approvals_oidc},
             "policy": {"access": access},
             "knowledge": {"embedder": {"provider": "none"}},
             **extra_sections,
         }
         chat_sections = shared_sections | {
-            "approvals": {"enabled": True, "split": True, "url": approvals_url}
+            "identity": {"oidc": chat_oidc},
+            "approvals": {"enabled": True, "split": True, "url": approvals_url},
         }
         split.runtime = stack.enter_context(
             open_runtime(

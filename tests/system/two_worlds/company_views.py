@@ -26,9 +26,11 @@ ROUTE_CASES = {
         GET /  GET /api/v1/whoami  GET /api/v1/incidents  GET /incidents  GET /api/v1/changes  GET /changes
         GET /api/v1/halt  GET /api/v1/notes  GET /notes  GET /api/v1/feedback  GET /health  GET /audit
         GET /knowledge  GET /metrics  POST /api/v1/ask  POST /ask  POST /api/v1/triage  POST /api/v1/alerts
-        POST /api/v1/changes  POST /api/v1/resume  GET /conversations  POST /changes/resume""",
+        POST /api/v1/changes  POST /api/v1/resume  GET /conversations  POST /changes/resume
+        GET /audit/download""",
     "incident": """
         GET /api/v1/incidents/{id}  GET /api/v1/incidents/{id}/postmortem  GET /incidents/{id}
+        GET /incidents/{id}/postmortem  GET /incidents/{id}/postmortem.md
         POST /incidents/{id}/ask  POST /incidents/{id}/{number}/request""",
     "change": """
         GET /api/v1/changes/{name}  GET /api/v1/changes/{name}/history  GET /changes/{name}

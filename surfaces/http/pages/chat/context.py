@@ -116,7 +116,7 @@ class ChatContext:
             if not turns:
                 hint = "only its owner can open it, because it shows what they may see; ask them to share it"
                 raise Forbidden("this is somebody else's conversation", hint=hint) from None
-        return [self._attach_note_state(self.build_turn_view(turn, reader), reader) for turn in turns]
+        return [self._attach_note_state(self.build_turn_view(turn), reader) for turn in turns]
 
     def _attach_note_state(self, turn_view: TurnView, reader: Principal) -> TurnView:
         turn = turn_view.turn
@@ -124,9 +124,12 @@ class ChatContext:
             return turn_view
         return replace(turn_view, note_state=read_proposal_state(self.runtime, turn.answer.note, turn))
 
-    def build_turn_view(self, turn: Turn, evidence_owner: Principal) -> TurnView:
-        """Prepare a turn for display. The caller must have checked that its reader may see it."""
-        load_data = partial(self._load_evidence_data, evidence_owner)
+    def build_turn_view(self, turn: Turn) -> TurnView:
+        """Prepare a turn for display. The caller must have checked that its reader may see it.
+
+        That check covers all cited evidence, so every reader gets the same page as the turn's owner.
+        """
+        load_data = partial(self._load_evidence_data, Principal(turn.principal))
         return TurnView(
             turn,
             self.now(turn),
@@ -185,9 +188,9 @@ class ChatContext:
             return self.runtime.clock.now()
         return parse_time(turn.at) if turn and turn.at else SystemClock().now()
 
-    def _load_evidence_data(self, reader: Principal, evidence: Shown) -> JsonView:
+    def _load_evidence_data(self, owner: Principal, evidence: Shown) -> JsonView:
         try:
-            data = self.runtime.evidence.get(evidence.ref, reader).data
+            data = self.runtime.evidence.get(evidence.ref, owner).data
         except InterlockError:  # the evidence has expired or is somebody else's, or the database is down
             return JsonView({})
         return view_json(data)

@@ -88,7 +88,7 @@ def render_evidence_article(
     claims = [claim.text for claim in turn_view.answer.claims if evidence.id in claim.evidence]
     object_locators = [locator for locator in evidence.locators if isinstance(locator, ObjectLocator)]
     object_names = [name for locator in object_locators for name in (locator.name, locator.namespace)]
-    rows = _load_evidence_rows(runtime, reader, evidence)
+    rows = _load_evidence_rows(turn_view, evidence)
     # A sentence of the brief paraphrases claims. Unless it quotes a line, match the lines against those
     # claims instead.
     is_matchable = cited_statement in claims or is_any_line_quoted(
@@ -191,13 +191,9 @@ def _parse_http_hostname(url: str) -> str:
         return ""
 
 
-def _load_evidence_rows(runtime: Runtime, reader: Principal, evidence: Shown) -> list[ExcerptRow]:
-    if evidence.tool == "kubernetes_get":
-        try:
-            if document := runtime.evidence.get(evidence.ref, reader).data:
-                return build_yaml_rows(document)
-        except InterlockError:  # the evidence expired or the database is down; the answer still has the text
-            pass
+def _load_evidence_rows(turn_view: TurnView, evidence: Shown) -> list[ExcerptRow]:
+    if evidence.tool == "kubernetes_get" and (document := turn_view.load_data(evidence)):
+        return build_yaml_rows(dict(document.raw))
     return parse_excerpt_rows(evidence.text)
 
 

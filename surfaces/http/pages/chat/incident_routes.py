@@ -9,6 +9,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
+from operator import attrgetter
 from urllib.parse import quote
 
 from fastapi import APIRouter, Request
@@ -26,6 +27,7 @@ from interlock.agent.incidents.answers import join_briefs, list_standing_finding
 from interlock.agent.incidents.client import IncidentClient
 from interlock.agent.incidents.incident import Incident
 from interlock.agent.incidents.triage import combine_incident_alerts
+from interlock.agent.intake.alerts.alert import AlertStatus
 from interlock.agent.intake.model import Question
 from interlock.core.identity import Principal
 from interlock.core.store.conversations import generate_conversation_id
@@ -40,6 +42,7 @@ from interlock.surfaces.http.pages.chat.incident import (
     render_panel,
 )
 from interlock.surfaces.http.pages.chat.live_changes import render_live_changes
+from interlock.surfaces.http.pages.chat.postmortem_page import render_postmortem
 from interlock.surfaces.http.pages.filters import ListFilter
 from interlock.surfaces.http.pages.html import Html, render_tag
 from interlock.surfaces.http.pages.layout import render_page, render_section
@@ -47,9 +50,9 @@ from interlock.surfaces.http.pages.navigation import INCIDENTS_NAV
 from interlock.surfaces.http.pages.responses import build_html_response
 from interlock.surfaces.http.pages.style import CHAT_SCRIPT_HEADERS
 from interlock.surfaces.http.pages.times import format_utc_time, render_time_element
-from interlock.surfaces.postmortem import describe_incident_outcome
+from interlock.surfaces.postmortem import describe_incident_outcome, render_postmortem_markdown
 
-MAX_INCIDENTS, MAX_SEARCHED_INCIDENTS = 100, 500
+_STATES: tuple[AlertStatus, ...] = ("firing", "resolved")
 _TONE_BY_SEVERITY = {"critical": "bad", "error": "bad", "high": "bad", "page": "bad", "warning": "warn"}
 _MAX_MARKED_ALERTS = 4
 _MAX_SUMMARY_LENGTH = 200
@@ -71,6 +74,8 @@ class IncidentPages:
         router = APIRouter(include_in_schema=False)
         router.add_api_route("/incidents", self.show_incident_list, methods=["GET"])
         router.add_api_route("/incidents/{id}", self.show_incident, methods=["GET"])
+        router.add_api_route("/incidents/{id}/postmortem", self.show_postmortem, methods=["GET"])
+        router.add_api_route("/incidents/{id}/postmortem.md", self.download_postmortem, methods=["GET"])
         router.add_api_route("/incidents/{id}/ask", self.investigate_incident, methods=["POST"])
         return router
 
@@ -78,14 +83,7 @@ class IncidentPages:
         """Show the incidents that the reader may see, with the firing ones first."""
 
         def build_list_response(caller: Caller) -> Response:
-            list_filter = ListFilter(request.query_params)
-            limit = MAX_SEARCHED_INCIDENTS if list_filter.is_active else MAX_INCIDENTS
-            incidents = self._incidents.list(caller.principal, limit=limit)
-            sections = (
-                self._render_filtered_incidents(incidents, list_filter)
-                if incidents
-                else _render_alert_setup_help(is_recording=self._context.runtime.recording is not None)
-            )
+            sections = self._render_incident_search(caller.principal, ListFilter(request.query_params))
             return self._build_page_response(caller, "Incidents", *sections)
 
         return await self._context.serve_authenticated_page(request, build_list_response)
@@ -103,6 +101,31 @@ class IncidentPages:
             )
 
         return await self._context.serve_authenticated_page(request, build_incident_response)
+
+    async def show_postmortem(self, request: Request, id: str) -> Response:
+
+        def build_postmortem_response(caller: Caller) -> Response:
+            postmortem = self._incidents.build_postmortem(caller.principal, id)
+            sections = render_postmortem(postmortem, f"/incidents/{quote(postmortem.incident.id)}")
+            return self._build_page_response(caller, f"Postmortem: {postmortem.incident.title}", *sections)
+
+        return await self._context.serve_authenticated_page(request, build_postmortem_response)
+
+    async def download_postmortem(self, request: Request, id: str) -> Response:
+
+        def build_markdown_response(caller: Caller) -> Response:
+            postmortem = self._incidents.build_postmortem(caller.principal, id)
+            incident_id = postmortem.incident.id
+            self._context.runtime.audit.note(
+                "postmortem.read", {"principal": caller.principal.id, "incident": incident_id}
+            )
+            return Response(
+                render_postmortem_markdown(postmortem, self._context.questions.link_hosts),
+                media_type="text/markdown",
+                headers={"content-disposition": f'attachment; filename="postmortem-{incident_id}.md"'},
+            )
+
+        return await self._context.serve_authenticated_page(request, build_markdown_response)
 
     async def investigate_incident(self, request: Request, id: str) -> Response:
         """Investigate an incident as the reader, in a new conversation that the reader owns."""
@@ -129,30 +152,33 @@ class IncidentPages:
         )
         return build_html_response(markup, headers=CHAT_SCRIPT_HEADERS)
 
-    def _render_filtered_incidents(
-        self, incidents: Sequence[Incident], list_filter: ListFilter
-    ) -> Iterator[Html]:
-        severities = sorted({incident.severity.lower() for incident in incidents if incident.severity})
-        yield list_filter.render_form(
-            INCIDENTS_NAV.path, "incidents", state=("firing", "resolved"), severity=severities
-        )
-        matches = [
-            incident
-            for incident in incidents
-            if list_filter.matches(
-                *(incident.id, incident.title, incident.brief, incident.cluster, *incident.namespaces),
-                state=incident.state,
-                severity=incident.severity.lower(),
+    def _render_incident_search(self, reader: Principal, list_filter: ListFilter) -> Sequence[Html]:
+        """Each state has its own pages, so that newer resolved incidents never hide one that fires."""
+        sections = []
+        severities = {list_filter.criteria.get("severity", "")}
+        for state in _STATES:
+            if list_filter.criteria.get("state", state) != state:
+                continue
+            state_filter = ListFilter({**list_filter.parameters, "state": state})
+            views = self._incidents.iter_views(
+                reader, states=[state], before=list_filter.before, words=list_filter.words
             )
-        ]
-        if not matches:
-            yield list_filter.render_no_match_note(INCIDENTS_NAV.path, "incidents")
-            return
-        firing = [incident for incident in matches if incident.state == "firing"]
-        if firing or not list_filter.is_active:
-            yield render_section("Firing", self._render_incident_list(firing))
-        if resolved := [incident for incident in matches if incident.state != "firing"]:
-            yield render_section("Resolved", self._render_incident_list(resolved))
+            matches = (view for view in views if _matches_filter(view, list_filter))
+            incidents, page_links = state_filter.take_page(INCIDENTS_NAV.path, matches, attrgetter("id"))
+            incidents.sort(key=attrgetter("joined_at"), reverse=True)
+            severities.update(incident.severity.lower() for incident in incidents)
+            if incidents:
+                sections.append(
+                    render_section(state.capitalize(), self._render_incident_list(incidents), page_links)
+                )
+            elif state == "firing" and not list_filter.is_active:
+                sections.append(render_section("Firing", render_tag("p", "None.", class_="soft")))
+        if not list_filter.is_active and not self._incidents.list(reader, limit=1):
+            return _render_alert_setup_help(is_recording=self._context.runtime.recording is not None)
+        form = list_filter.render_form(
+            INCIDENTS_NAV.path, "incidents", state=_STATES, severity=sorted(severities - {""})
+        )
+        return [form, *(sections or [list_filter.render_no_match_note(INCIDENTS_NAV.path, "incidents")])]
 
     def _render_incident_list(self, incidents: Sequence[Incident]) -> Html:
         rows = (
@@ -172,22 +198,20 @@ class IncidentPages:
             )
             for incident in incidents
         )
-        return (
-            render_tag("ul", *rows, class_="earlier")
-            if incidents
-            else render_tag("p", "None.", class_="soft")
-        )
+        return render_tag("ul", *rows, class_="earlier")
 
     def _render_incident_sections(self, caller: Caller, incident: Incident) -> Iterator[Html]:
         ask_url = f"/incidents/{quote(incident.id)}/ask"
         state = "Firing" if incident.state == "firing" else "Resolved"
         css_class = "active" if incident.state == "firing" else "recovered"
+        postmortem_label = "Postmortem so far" if incident.state == "firing" else "Postmortem"
         alerts = render_tag("span", format_count(incident.alert_count, "alert"))
         yield render_tag(
             "p",
             render_tag("b", state, class_=css_class),
             _render_severity_pill(incident),
             alerts,
+            render_tag("a", postmortem_label, href=f"/incidents/{quote(incident.id)}/postmortem"),
             class_="state",
         )
         if incident.alerts and (summary := incident.alerts[0].annotations.get("summary")):
@@ -204,11 +228,12 @@ class IncidentPages:
         yield from self._render_triage_result(caller, incident, investigate_form)
         if incident.state == "resolved" and can_offer_runbook_update(self._context.runtime):
             yield _render_runbook_update_form(incident)
+        names = self._context.auth.load_names()
         events = (
             render_tag(
                 "li",
                 render_time_element(event.at, format_utc_time(event.at, self._context.now(), "%H:%M:%S")),
-                render_tag("p", event.text),
+                render_tag("p", names.replace_ids(event.text)),
             )
             for event in incident.events
         )
@@ -217,12 +242,10 @@ class IncidentPages:
     def _load_triage_view(self, reader: Principal, incident: Incident) -> TurnView | None:
         """Load the newest triage or revision if the reader may see it. Later turns are other people's, with their rights."""
         runtime = self._context.runtime
-        triaged_by = self._incidents.settings.principal
-        turn = load_triage_turn(runtime, incident, triaged_by)
+        turn = load_triage_turn(runtime, incident, self._incidents.settings.principal)
         if turn is None or not can_open_turn(runtime, reader, turn):
             return None
-        owner = Principal(turn.principal, kind="service" if turn.principal == triaged_by else "person")
-        return self._context.build_turn_view(turn, owner)
+        return self._context.build_turn_view(turn)
 
     def _render_triage_result(
         self, caller: Caller, incident: Incident, action_buttons: Html
@@ -266,6 +289,11 @@ class IncidentPages:
         elif incident.brief:
             yield fold_triage_finding(finding)
         yield action_buttons
+
+
+def _matches_filter(incident: Incident, list_filter: ListFilter) -> bool:
+    texts = (incident.id, incident.title, incident.brief, incident.cluster, *incident.namespaces)
+    return list_filter.matches(*texts, severity=incident.severity.lower())
 
 
 def _mark_as_triage_finding(incident: Incident, sentence: str) -> str:

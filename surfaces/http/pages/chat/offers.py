@@ -92,7 +92,7 @@ class OfferRoutes:
         stored_turn = runtime.conversations.find_turn_by_number(number)
         reference = stored_turn.reference if stored_turn else ""
         turn, _ = load_offer(runtime, caller.principal, reference, index, (caller.identity.alias,))
-        turn_view = self._context.build_turn_view(turn, caller.principal)
+        turn_view = self._context.build_turn_view(turn)
         if turn.conversation != name:
             raise NotFound("this answer is no longer stored", hint="ask again")
         return turn_view

@@ -9,6 +9,7 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import AsyncIterator
+from dataclasses import replace
 from urllib.parse import quote
 
 from fastapi import APIRouter, Request
@@ -365,6 +366,10 @@ class ChatPages:
             overviews = self._problem_cache.get_fleet_problems(caller.principal, clusters)
             return render_fleet_problems(overviews, conversation, self._context.now()).markup
         overview = self._problem_cache.get_problems(caller.principal)
+        if overview.problem:
+            overview = replace(
+                overview, problem=self._context.auth.load_names().replace_ids(overview.problem)
+            )
         replay = self._context.runtime.recording
         return render_current_problems(
             overview, conversation, self._context.now(), replay.question if replay else ""

@@ -6,7 +6,7 @@ A search covers the whole log, and also finds a change by its target.
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from datetime import datetime
 from itertools import groupby
 from urllib.parse import quote
@@ -63,6 +63,7 @@ _LABEL_BY_KIND = {
     "logs.word_search": "had a log store search for whole words",
     "model.call": "asked a model",
     "evidence.shared": "got a colleague's evidence",
+    "postmortem.read": "downloaded a postmortem",
     "policy.refused": "was refused by the policy",
     "question.answered": "asked",
     "question.stopped": "stopped a question",
@@ -88,7 +89,8 @@ _HIDDEN_FIELD_PREFIXES = (
     "alias_known",
     "dropped",  # the hidden hits of a log search would confirm the reader's own guess
 )
-_MAX_DETAIL_LENGTH = 320
+_TOOL_CALL_KINDS = ("tool.intent", "tool.failed")
+_MAX_DETAIL_LENGTH, _MAX_STORED_TEXTS = 320, 20
 _HASH_PATTERN = re.compile(r"\b([0-9a-f]{12})[0-9a-f]{20,116}\b")
 
 
@@ -98,24 +100,43 @@ def list_record_categories(records: Sequence[Record]) -> list[str]:
     return sorted(set(map(_get_category, kinds)))
 
 
-def filter_audit_records(
-    records: Sequence[Record], list_filter: ListFilter, names: DisplayNames
-) -> list[Record]:
-    """Return the records whose shown text, or the id of their actor, matches the filter."""
-    return [
-        record
-        for record in records
-        if list_filter.matches(
-            record.kind,
-            _LABEL_BY_KIND.get(record.kind, ""),
-            *(str(record.body.get(name, "")) for name in ("digest", "change", "target")),
-            _describe_tool_call(record)
-            if record.kind.startswith("tool.")
-            else _format_record_details(record.body),
-            *map(names.format_name_with_id, _list_record_actors(record)),
-            category=_get_category(record.kind),
-        )
-    ]
+def matches_audit_filter(record: Record, list_filter: ListFilter, names: DisplayNames) -> bool:
+    """Return whether the record's shown text, or the id of its actor, matches the filter."""
+    texts = []
+    if list_filter.words:
+        texts = [record.kind, *describe_record(record, names)]
+        texts += (str(record.body.get(name, "")) for name in ("digest", "change", "target"))
+        texts += map(names.format_name_with_id, list_record_actors(record))
+    return list_filter.matches(*texts, category=_get_category(record.kind))
+
+
+def list_stored_texts_of_word(word: str, name_by_pseudonym: Mapping[str, str]) -> list[str]:
+    """Return texts of which a stored record has one if its shown text has the word. The database searches those.
+
+    Labels, names, questions and changes are added only when a record is shown.
+    """
+    part = max(re.findall("[a-z0-9]+", word.casefold()), key=len, default="")
+    shown_text_by_stored_text = {
+        **_LABEL_BY_KIND,
+        **name_by_pseudonym,
+        **{name: tool.title for name, tool in load_all_tools().items()},
+        '"tool.': "made a read",
+        ":true": "yes",
+        ":false": "no",
+        ":null": "none",
+    }
+    texts = [text for text, shown_text in shown_text_by_stored_text.items() if part in shown_text.casefold()]
+    return [part, '"change":', '"question.answered"', *texts] if len(texts) <= _MAX_STORED_TEXTS else [""]
+
+
+def describe_record(record: Record, names: DisplayNames) -> tuple[str, str]:
+    """Return what was done, and the details."""
+    if record.kind in _TOOL_CALL_KINDS:
+        return "made a read", _describe_tool_call(record)
+    label = _LABEL_BY_KIND.get(record.kind, record.kind.replace(".", ": "))
+    if record.kind == "question.answered" and record.body.get("automatic"):
+        label = "had an automatic question run with their rights"
+    return label, names.replace_ids(_format_record_details(record.body))
 
 
 def _get_category(kind: str) -> str:
@@ -125,11 +146,11 @@ def _get_category(kind: str) -> str:
 def render_audit_records(records: Sequence[Record], names: DisplayNames, now: datetime, reader: str) -> Html:
     """Render audit records as a list with the newest on top.
 
-    `records` must be oldest first. Consecutive tool calls of one user in one conversation form one list item.
+    `records` must be newest first. Consecutive tool calls of one user in one conversation form one list item.
     """
     if not records:
         return render_tag("p", "The audit log is empty. Ask something, and it will appear here.")
-    groups = groupby(reversed(records), key=_get_tool_call_group_key)
+    groups = groupby(records, key=_get_tool_call_group_key)
     list_items = [
         list_item
         for group_key, group in groups
@@ -157,7 +178,7 @@ def _get_tool_call_group_key(record: Record) -> tuple[str, str] | None:
     """Return the actor and the conversation of a tool record. Return None for any other record."""
     if not record.kind.startswith("tool."):
         return None
-    return " ".join(_list_record_actors(record)), str(record.body.get("conversation", ""))
+    return " ".join(list_record_actors(record)), str(record.body.get("conversation", ""))
 
 
 def _render_record_group(
@@ -170,30 +191,27 @@ def _render_record_group(
         steps = render_tag("ul", *(render_tag("li", _describe_tool_call(record)) for record in tool_calls))
         summary = render_tag(
             "summary",
-            f"{names.format_names(_list_record_actors(records[0]))} made {format_count(len(tool_calls), 'read')}: {_summarize_tools(tool_calls)}",
+            f"{names.format_names(list_record_actors(records[0]))} made {format_count(len(tool_calls), 'read')}: {_summarize_tools(tool_calls)}",
         )
         yield render_tag("li", _render_record_time(records[0], now), render_tag("details", summary, steps))
         return
     for record in tool_calls or ([] if is_tool_group else records):
-        label = (
-            f"made 1 read: {_describe_tool_call(record)}"
-            if is_tool_group
-            else _LABEL_BY_KIND.get(record.kind, record.kind.replace(".", ": "))
-        )
-        if record.kind == "question.answered" and record.body.get("automatic"):
-            label = "had an automatic question run with their rights"
-        detail = "" if is_tool_group else _format_record_details(record.body)
-        actor = names.format_names(_list_record_actors(record))
+        label, detail = describe_record(record, names)
+        if is_tool_group:
+            label, detail = f"made 1 read: {_describe_tool_call(record)}", ""
+        actor = names.format_names(list_record_actors(record))
         yield render_tag(
             "li",
             _render_record_time(record, now),
             render_tag(
                 "p",
-                render_tag("strong", actor, title=" ".join(_list_record_actors(record))) if actor else None,
+                render_tag("strong", actor, title=" ".join(list_record_actors(record))) if actor else None,
                 " " if actor else None,
                 label,
             ),
-            render_tag("p", detail, class_="soft") if detail else None,
+            render_tag("p", shorten_with_ellipsis(detail, _MAX_DETAIL_LENGTH), class_="soft")
+            if detail
+            else None,
             _render_record_link(record, reader),
         )
 
@@ -232,7 +250,7 @@ def _format_tool_args(args: dict[str, JsonValue]) -> str:
     )
 
 
-def _list_record_actors(record: Record) -> list[str]:
+def list_record_actors(record: Record) -> list[str]:
     actors = next((record.body[name] for name in _ACTOR_FIELDS if record.body.get(name)), "")
     return [str(actor) for actor in (actors if isinstance(actors, list) else [actors]) if actor]
 
@@ -246,7 +264,7 @@ def _format_record_details(body: dict[str, JsonValue]) -> str:
         and name not in _ACTOR_FIELDS
         and not name.startswith(_HIDDEN_FIELD_PREFIXES)
     )
-    return shorten_with_ellipsis(" · ".join(field_texts), _MAX_DETAIL_LENGTH)
+    return " · ".join(field_texts)
 
 
 def _format_record_field(name: str, value: JsonValue) -> str:

@@ -3,8 +3,10 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from dataclasses import replace
 
 from interlock.agent.health import Health, State
+from interlock.core.identity.display_names import DisplayNames
 from interlock.surfaces.http.pages.html import Html, render_tag
 from interlock.surfaces.http.pages.layout import render_backticks_as_code
 
@@ -20,10 +22,10 @@ _TITLES_BY_CHECK = {
 }
 
 
-def render_health_findings(findings: Sequence[Health]) -> Html:
+def render_health_findings(findings: Sequence[Health], names: DisplayNames) -> Html:
     """Render a one-sentence summary, followed by every finding."""
     rows = [
-        _render_health_row(finding)
+        _render_health_row(replace(finding, detail=names.replace_ids(finding.detail)))
         for state in _STATE_ORDER
         for finding in findings
         if finding.state == state

@@ -10,24 +10,23 @@ the policy allows, and the reader's own questions.
 from __future__ import annotations
 
 from collections.abc import Callable, Generator
-from functools import lru_cache, partial
+from functools import partial
+from operator import attrgetter
+from typing import Literal
 
 from fastapi import APIRouter, Request
 from fastapi.responses import Response
 from starlette.concurrency import run_in_threadpool
 
-from interlock.core.audit import Record
-from interlock.core.audit.review import read_latest_audit_records, verify_audit_log
-from interlock.core.audit.search import AuditSelection
+from interlock.core.audit.review import verify_audit_log
 from interlock.core.audit.settings import AuditSettings
 from interlock.core.clock import SystemClock
 from interlock.core.errors import InterlockError, PolicyDenied
-from interlock.core.text.wording import format_count
 from interlock.surfaces.auth.authn import Caller
 from interlock.surfaces.health import collect_health_findings
 from interlock.surfaces.http.pages.chat.context import HTML_MEDIA_TYPE, ChatContext
 from interlock.surfaces.http.pages.filters import ListFilter
-from interlock.surfaces.http.pages.html import EMPTY_HTML, Html, render_tag
+from interlock.surfaces.http.pages.html import Html, join_html, render_tag
 from interlock.surfaces.http.pages.layout import (
     STREAM_MARKER,
     render_error_alert,
@@ -36,13 +35,12 @@ from interlock.surfaces.http.pages.layout import (
 )
 from interlock.surfaces.http.pages.navigation import AUDIT_NAV, HEALTH_NAV, KNOWLEDGE_NAV, NavigationItem
 from interlock.surfaces.http.pages.service.audit import (
-    filter_audit_records,
     list_record_categories,
     render_audit_records,
     render_verification_result,
 )
-from interlock.surfaces.http.pages.service.audit_changes import add_changes_to_records, find_visible_change
-from interlock.surfaces.http.pages.service.audit_questions import add_questions_to_records
+from interlock.surfaces.http.pages.service.audit_download import build_audit_download
+from interlock.surfaces.http.pages.service.audit_reader import AuditReader
 from interlock.surfaces.http.pages.service.health import render_health_findings
 from interlock.surfaces.http.pages.service.knowledge import (
     render_indexed_sources,
@@ -52,7 +50,8 @@ from interlock.surfaces.http.pages.service.knowledge import (
 from interlock.surfaces.http.pages.style import TIMES_SCRIPT_HEADERS
 from interlock.surfaces.knowledge import find_knowledge_gaps, read_index_states, read_visible_runbook_folders
 
-MAX_RECORDS = 500
+_RECORDS_PER_PAGE = 200
+_DOWNLOAD_PATH = "/audit/download"
 
 
 class ServicePages:
@@ -66,128 +65,104 @@ class ServicePages:
         router = APIRouter(include_in_schema=False)
         router.add_api_route("/health", self.show_health_page, methods=["GET"])
         router.add_api_route("/audit", self.show_audit_log, methods=["GET"])
+        router.add_api_route(_DOWNLOAD_PATH, self.download_audit_log, methods=["GET"])
         router.add_api_route("/knowledge", self.show_knowledge_page, methods=["GET"])
         return router
 
     async def show_health_page(self, request: Request) -> Response:
         """Show the findings of `interlock doctor`."""
-        return await self._stream_service_page(
-            request,
-            HEALTH_NAV,
-            lambda _: render_health_findings(collect_health_findings(self._runtime, is_for_page=True)),
-            operator_only=True,
-        )
+        caller = await self._authenticate_operator(request, HEALTH_NAV)
+        return await self._stream_service_page(caller, HEALTH_NAV, self._render_health)
 
     async def show_audit_log(self, request: Request, verify: bool = False) -> Response:
-        """Show the newest audit records. With `verify`, also check that the whole audit log is intact."""
-        return await self._stream_service_page(
-            request,
-            AUDIT_NAV,
-            lambda caller: self._render_audit_log(caller, ListFilter(request.query_params), verify=verify),
-            operator_only=True,
+        """Show a page of audit records. With `verify`, also check that the whole audit log is intact."""
+        caller = await self._authenticate_operator(request, AUDIT_NAV)
+        audit_reader = await run_in_threadpool(
+            AuditReader, self._context, caller.principal, request.query_params
         )
+        return await self._stream_service_page(
+            caller, AUDIT_NAV, partial(self._render_audit_log, audit_reader, verify=verify)
+        )
+
+    async def download_audit_log(
+        self, request: Request, format: Literal["csv", "jsonl"] = "jsonl"
+    ) -> Response:
+        caller = await self._authenticate_operator(request, AUDIT_NAV)
+        search = {**request.query_params, "before": ""}
+        audit_reader = await run_in_threadpool(AuditReader, self._context, caller.principal, search)
+        return await run_in_threadpool(build_audit_download, audit_reader, is_csv=format == "csv")
 
     async def show_knowledge_page(self, request: Request) -> Response:
         """Show the indexed sources, the stale pages and the unanswered questions."""
-        return await self._stream_service_page(request, KNOWLEDGE_NAV, self._render_knowledge_overview)
+        caller = await self._context.authenticate_caller(request)
+        return await self._stream_service_page(
+            caller, KNOWLEDGE_NAV, partial(self._render_knowledge_overview, caller)
+        )
 
     async def _stream_service_page(
-        self,
-        request: Request,
-        nav_entry: NavigationItem,
-        render_content: Callable[[Caller], Html],
-        *,
-        operator_only: bool = False,
+        self, caller: Caller, nav_entry: NavigationItem, render_content: Callable[[], Html]
     ) -> Response:
-        """Send the page frame at once and stream its content, which may take seconds.
-
-        With `operator_only`, only operators of the service may see the page.
-        """
+        """Send the page frame at once and stream its content, which may take seconds."""
         context = self._context
-        caller = await context.authenticate_caller(request)
-        if operator_only:
-            await run_in_threadpool(self._require_operator, caller, nav_entry)
-        loading_note = render_tag("p", "Looking…", class_="looking soft", role="status")
         frame = render_page(
             nav_entry.name,
-            loading_note,
+            render_tag("p", "Looking…", class_="looking soft", role="status"),
             STREAM_MARKER,
             site=await run_in_threadpool(context.build_site_for_caller, caller),
             viewer_id=caller.principal.id,
             current_nav_item=nav_entry,
             include_time_script=True,
         )
-        chunks = _iter_page_chunks(frame, lambda: render_content(caller))
+        chunks = _iter_page_chunks(frame, render_content)
         return await context.questions.build_streaming_response(
             caller, chunks, media_type=HTML_MEDIA_TYPE, headers=TIMES_SCRIPT_HEADERS
         )
 
-    def _require_operator(self, caller: Caller, nav_entry: NavigationItem) -> None:
-        if not self._context.auth.roles.is_operator(caller):
+    async def _authenticate_operator(self, request: Request, nav_entry: NavigationItem) -> Caller:
+        caller = await self._context.authenticate_caller(request)
+        if not await run_in_threadpool(self._context.auth.roles.is_operator, caller):
             command = "interlock doctor" if nav_entry == HEALTH_NAV else "interlock audit tail"
             raise PolicyDenied(
                 f"{nav_entry.name} is shown to the person who runs this service, and to policy.access.operate",
                 rule="runs-the-service",
                 hint=f"ask them, or run `{command}` where the service runs",
             )
+        return caller
 
-    def _render_audit_log(self, caller: Caller, list_filter: ListFilter, *, verify: bool) -> Html:
-        runtime = self._runtime
-        note = EMPTY_HTML
-        audit_settings = runtime.settings.get_section(AuditSettings)
+    def _render_health(self) -> Html:
+        findings = collect_health_findings(self._runtime, is_for_page=True)
+        return render_health_findings(findings, self._context.auth.load_names())
+
+    def _render_audit_log(self, audit_reader: AuditReader, *, verify: bool) -> Html:
+        runtime, list_filter, names = self._runtime, audit_reader.filter, audit_reader.names
+        verification = None
         if verify:
-            note = render_verification_result(
+            audit_settings = runtime.settings.get_section(AuditSettings)
+            verification = render_verification_result(
                 *verify_audit_log(runtime.audit, audit_settings, runtime.state_dir)
             )
-        reader = caller.principal.id
-        selection = AuditSelection(
-            principal=list_filter.parameters.get("person", ""),
-            first_day=list_filter.parse_day("from"),
-            last_day=list_filter.parse_day("to"),
-            kind_prefix=list_filter.parameters.get("category", "").replace("\0", ""),
+        matches = (record for _, record in audit_reader.iter_records())
+        records, page_links = list_filter.take_page(
+            AUDIT_NAV.path, matches, attrgetter("seq"), _RECORDS_PER_PAGE
         )
-        names = self._context.auth.load_names()
-        find_change = lru_cache(MAX_RECORDS)(
-            partial(find_visible_change, self._context.change_client, caller.principal)
+        reader_id = audit_reader.reader.id
+        runtime.audit.note("audit.read", {"principal": reader_id, "what": "tail", "records": len(records)})
+        search_form = list_filter.render_form(
+            AUDIT_NAV.path,
+            "the audit log",
+            list_filter.render_day_field("from"),
+            list_filter.render_day_field("to"),
+            category=list_record_categories(records),
+            person={
+                id: names.format_name_with_id(id) for id in sorted(audit_reader.id_by_pseudonym.values())
+            },
         )
-
-        def filter_records(page: list[Record]) -> list[Record]:
-            page = add_questions_to_records(
-                page, runtime.conversations, reader, shows_all=audit_settings.show_questions
+        if list_filter.is_active and not records:
+            return search_form + list_filter.render_no_match_note(
+                AUDIT_NAV.path, "records", names.format_name
             )
-            page = add_changes_to_records(page, runtime.store, find_change)
-            return filter_audit_records(page, list_filter, names)
-
-        records = read_latest_audit_records(
-            runtime.audit, MAX_RECORDS, reader=reader, selection=selection, filter_records=filter_records
-        )
-        button = render_tag(
-            "button", "Verify the whole audit log", type="submit", name="verify", value="true"
-        )
-        export_hint = (
-            f"The newest {format_count(len(records), 'record')}. `interlock audit export` writes all of them."
-        )
-        return (
-            note
-            + list_filter.render_form(
-                AUDIT_NAV.path,
-                "the audit log",
-                list_filter.render_day_field("from"),
-                list_filter.render_day_field("to"),
-                category=list_record_categories(records),
-                person={
-                    person: names.format_name_with_id(person)
-                    for person in sorted(runtime.audit.names().values())
-                },
-            )
-            + render_tag("form", button, method="get", action=AUDIT_NAV.path)
-            + (
-                render_audit_records(records, names, SystemClock().now(), reader)
-                if records or not list_filter.is_active
-                else list_filter.render_no_match_note(AUDIT_NAV.path, "records", names.format_name)
-            )
-            + render_tag("p", export_hint, class_="soft")
-        )
+        rows = render_audit_records(records, names, SystemClock().now(), reader_id)
+        return join_html([verification, search_form, _render_audit_actions(list_filter), rows, page_links])
 
     def _render_knowledge_overview(self, caller: Caller) -> Html:
         from interlock.tools.knowledge.runbook_lint.programs import read_last_commit_date
@@ -211,11 +186,23 @@ class ServicePages:
         )
 
 
+def _render_audit_actions(list_filter: ListFilter) -> Html:
+    subject = "these records" if list_filter.is_active else "the whole log"
+    links = (
+        render_tag(
+            "a", f"Download {subject} as {label}", href=list_filter.build_url(_DOWNLOAD_PATH, format=format)
+        )
+        for format, label in (("csv", "CSV"), ("jsonl", "JSON lines"))
+    )
+    button = render_tag("button", "Verify the whole audit log", type="submit", name="verify", value="true")
+    return render_tag("form", button, *links, method="get", action=AUDIT_NAV.path, class_="onward")
+
+
 def _iter_page_chunks(frame: str, render_content: Callable[[], Html]) -> Generator[str]:
     before, after = split_at_stream_marker(frame)
     yield before
     try:
         yield render_content().markup
     except InterlockError as error:
-        yield render_error_alert(error.message, error.hint).markup
+        yield render_error_alert(error.message, error.hint, render_tag("a", "Try again", href="")).markup
     yield after

@@ -178,10 +178,16 @@ def test_a_provider_that_refuses_or_fails_leads_back_to_where_the_person_was(spl
                 assert f'href="{login_url}"' in response.text and "q%3Dweb" in login_url
 
 
-def test_every_route_gives_a_page_while_the_database_is_down(split, subjects, people, database):
+def test_every_route_gives_a_page_while_the_database_is_down(split, subjects, people, database, browser):
+    split.choose_person("audrey")
+    tab = browser.tab()
+    tab.open(f"{split.chat_url}/knowledge")
     requests = list_requests(split, subjects)
     database.kill()
     try:
         assert check_requests(people["audrey"], requests)[503] > 40
+        tab.open(f"{split.chat_url}/health")
+        for words in ("These parts do not work: database", "check that the server runs", "identity provider"):
+            assert words in tab.text()
     finally:
         database.start()
