@@ -10,6 +10,9 @@ pytestmark = pytest.mark.prove
 
 def test_an_approver_returns_to_the_link_and_to_the_typed_reason(browser, tmp_path):
     with serve_split_with_real_provider(tmp_path) as split:
+        requester_tab = browser.tab()
+        requester_tab.open(f"{split.chat_url}/changes")
+        fill_login_forms(requester_tab, "ana")
         change = split.request_change("ana")
         url = f"{split.approvals_url}/changes/{change.id}"
         tab = browser.tab()

@@ -120,7 +120,7 @@ def test_two_links_opened_while_signed_out_each_return_to_their_page(split):
 
 def test_an_old_incident_that_fires_is_listed_and_all_others_can_be_found(split, open_tab):
     alerts = [alert(f"Disk{number:02}", labels={"namespace": f"team-{number}"}) for number in range(54)]
-    headers = {"authorization": f"Bearer {split.provider.token(sub='ana', name='Ana Lopez')}"}
+    headers = {"authorization": f"Bearer {split.provider.token(sub='alertmanager')}"}
     client = split.sign_in("ana")
     for batch in (alerts[:1], alerts[1:], [firing | {"status": "resolved"} for firing in alerts[1:]]):
         client.post(
