@@ -72,6 +72,7 @@ from interlock.approvals.state.changes import (
 )
 from interlock.approvals.state.holds import RELEASE_EVENT, read_holding_messages
 from interlock.approvals.state.prediction import Prediction
+from interlock.approvals.state.presence import describe_absent_service
 from interlock.approvals.state.proposal import (
     ChangeRequest,
     Proposal,
@@ -638,6 +639,10 @@ class ChangeClient(ChangeViewer):
     def read_halt_reason(self) -> str:
         """Return the reason why all changes are halted, or an empty string if they are not."""
         return self._change_store.read_halt_reason()
+
+    def describe_absent_service(self) -> str:
+        """In a split installation, say that the approvals service is down. Return '' if it runs."""
+        return describe_absent_service(self._change_store.store, self._change_store.clock.now())
 
     def halt_all_changes(self, principal: Principal, reason: str) -> str:
         """Halt all changes, so that none is decided or executed from now on.

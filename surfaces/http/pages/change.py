@@ -97,6 +97,9 @@ def render_change_page(
             class_="requester",
         ),
         _render_problem_alert(change, view),
+        render_tag("p", f"{capitalize_sentence(view.service_absence)}.", class_="note warning", role="status")
+        if view.service_absence and (change.is_open or change.state == "CLAIMED")
+        else None,
         render_tag("p", change.night_approval.format_status(), class_="mark")
         if change.night_approval
         else None,

@@ -54,6 +54,7 @@ class ChangePageView:
     no_login_reason: str = ""
     sign_in_url: str = ""
     external_decision_url: str = ""
+    service_absence: str = ""
     chat_page_url: str = ""
     """The same change in the chat service, if this is the approvals service."""
     original: Change | None = None

@@ -244,6 +244,7 @@ class ChangePages:
             external_decision_url=""
             if self._backends.workflow
             else change_client.build_approval_page_url(change),
+            service_absence="" if self._backends.workflow else change_client.describe_absent_service(),
             chat_page_url=self._chat_url + page_path if self._chat_url else "",
             original=self._load_original(caller.principal, change),
             notes=tuple(self._list_notes([caller.principal], change)) if self._list_notes else (),

@@ -14,6 +14,7 @@ def test_an_approver_returns_to_the_link_and_to_the_typed_reason(browser, tmp_pa
         requester_tab.open(f"{split.chat_url}/changes")
         fill_login_forms(requester_tab, "ana")
         change = split.request_change("ana")
+        assert change.state == "PROPOSED", change.note
         url = f"{split.approvals_url}/changes/{change.id}"
         tab = browser.tab()
         tab.send(
