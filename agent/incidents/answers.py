@@ -6,7 +6,7 @@ from collections.abc import Callable, Collection, Sequence
 from dataclasses import replace
 from datetime import datetime
 from functools import reduce
-from typing import TYPE_CHECKING, Protocol
+from typing import Protocol
 
 from interlock.agent.access.interfaces import CallsTools, HasApprovals, HasConversations, HasStore
 from interlock.agent.access.visibility.audience import VisibilityServices
@@ -21,18 +21,12 @@ from interlock.core.errors import Forbidden
 from interlock.core.evidence.provenance import CallRecord
 from interlock.core.identity import Principal
 
-if TYPE_CHECKING:
-    from interlock.replay.manifest import Replay
-
 MAX_TURNS = 200
 ANSWER_NOT_STORED_MESSAGE = "The answer of the triage is no longer stored, so nobody can say who may see it."
 
 
 class IncidentServices(VisibilityServices, HasStore, HasConversations, HasApprovals, CallsTools, Protocol):
     """What showing an incident with its answers and fixes needs."""
-
-    @property
-    def recording(self) -> Replay | None: ...
 
 
 def load_triage_answer(runtime: IncidentServices, incident: Incident, triaged_by: str) -> StoredAnswer:
