@@ -101,7 +101,7 @@ class ListFilter:
         try:
             return date.fromisoformat(text) if text else None
         except ValueError:
-            raise BadInput(f"`{name}` is not a day", hint="write it as 2026-03-31") from None
+            raise BadInput(f"the field “{name}” is not a day", hint="write it as 2026-03-31") from None
 
     def render_day_field(self, name: str) -> Html:
         day_input = render_tag("input", type="date", name=name, value=self.parameters.get(name, ""))

@@ -50,7 +50,7 @@ from interlock.surfaces.http.pages.service.knowledge import (
 from interlock.surfaces.http.pages.style import TIMES_SCRIPT_HEADERS
 from interlock.surfaces.knowledge import find_knowledge_gaps, read_index_states, read_visible_runbook_folders
 
-_RECORDS_PER_PAGE = 200
+RECORDS_PER_PAGE = 200
 _DOWNLOAD_PATH = "/audit/download"
 
 
@@ -143,7 +143,7 @@ class ServicePages:
             )
         matches = (record for _, record in audit_reader.iter_records())
         records, page_links = list_filter.take_page(
-            AUDIT_NAV.path, matches, attrgetter("seq"), _RECORDS_PER_PAGE
+            AUDIT_NAV.path, matches, attrgetter("seq"), RECORDS_PER_PAGE
         )
         reader_id = audit_reader.reader.id
         runtime.audit.note("audit.read", {"principal": reader_id, "what": "tail", "records": len(records)})

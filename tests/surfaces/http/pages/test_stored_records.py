@@ -14,7 +14,7 @@ from interlock.core.clock import SystemClock
 from interlock.core.clusters.read_tracking import ObjectNames
 from interlock.core.identity import Principal
 from interlock.core.identity.people import ResolvedPrincipal
-from interlock.surfaces.http.pages.service.routes import MAX_RECORDS
+from interlock.surfaces.http.pages.service.routes import RECORDS_PER_PAGE
 from interlock.surfaces.mcp.caller import McpCaller
 from interlock.surfaces.mcp.changes import RequestChangeTool
 from interlock.surfaces.serve_settings import ServeSettings
@@ -72,7 +72,7 @@ def read_pages(folder, secret, extra_policy):
             runtime.approvals.workflow.submit_decision(
                 approver, hidden_change.id, hidden_change.digest, "approve", secret
             )
-            for _ in range(0 if extra_policy else MAX_RECORDS):
+            for _ in range(0 if extra_policy else RECORDS_PER_PAGE):
                 runtime.audit.note("search", {})
             paths = (
                 f"/changes/{change.id}",

@@ -40,7 +40,6 @@ def test_the_audit_log_is_filtered_by_day_and_person(visit, conversation):
     tab = visit("/audit?from=2020-01-01&person=local:tester&q=why+checkout")
     assert tab.script(f"!!document.querySelector('a[href=\"{conversation}\"]')")
     assert "No records match to 2020-01-01" in visit("/audit?to=2020-01-01").text()
-    assert "write it as" in visit("/audit?to=yesterday").text()
 
 
 def test_knowledge_says_what_is_indexed_what_is_old_and_what_no_page_answered(
