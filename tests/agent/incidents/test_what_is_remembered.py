@@ -84,6 +84,7 @@ def test_a_postmortem_is_told_from_records_and_outside_text_stays_text(runtime: 
         "# CheckoutErrorRateHigh in checkout",
         "## Impact",
         "## Timeline (UTC)",
+        "## While the recording was played (UTC)",
         "## Cause",
         "## What was done, and by whom",
         "## Ruled out",
