@@ -103,7 +103,7 @@ class ErrorPages:
         markup = render_page(
             _TITLE_BY_STATUS.get(status, "This did not work"),
             render_error_alert(
-                *(capitalize_sentence(site.names.replace_ids(text)) for text in (message, hint))
+                capitalize_sentence(site.names.replace_ids(message)), site.names.replace_ids(hint)
             ),
             render_tag("p", f"Rule: {error.rule}", class_="soft")
             if isinstance(error, PolicyDenied)

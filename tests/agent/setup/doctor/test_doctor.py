@@ -113,7 +113,7 @@ def test_what_only_asks_lacks_neither_a_login_nor_clusters(
     said = changes_of(
         interlock, tmp_path, "approvals: {enabled: true, split: true, url: 'http://localhost:1'}"
     )
-    assert "this process only takes requests" in said
+    assert "the approvals service is down: it has not started. Requests wait until it is back" in said
     assert not any("sign in" in each or "no cluster" in each for each in said)
 
 
