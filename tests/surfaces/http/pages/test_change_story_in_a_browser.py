@@ -3,6 +3,7 @@
 import json
 import os
 import sys
+from contextlib import closing
 from dataclasses import replace
 from pathlib import Path
 
@@ -145,12 +146,12 @@ def test_an_old_open_change_is_listed_and_those_who_may_halt_and_resume(browser,
     assert violations(ana) == []
     bo.open(f"{split.approvals_url}/changes")
     assert "Changes are halted: odd requests" in bo.text() and "Resume changes" not in bo.text()
-    with split.sign_in("bo") as client:
+    with closing(split.sign_in("bo")) as client:
         csrf = client.get(f"{split.approvals_url}/api/v1/halt").headers["x-csrf-token"]
         for route in ("halt", "resume"):
             form = {"csrf": csrf, "reason": "mine"}
             assert client.post(f"{split.approvals_url}/changes/{route}", data=form).status_code == 403
-    with split.sign_in("ana") as client:
+    with closing(split.sign_in("ana")) as client:
         assert client.post(f"{split.approvals_url}/changes/resume", data={"reason": "x"}).status_code == 403
     press(ana, "Resume changes", "it was a test")
     assert "halted:" not in ana.text()
