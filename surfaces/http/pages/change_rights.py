@@ -47,7 +47,9 @@ def predict_refusals(
         return refusals if client.has_left_change(caller.principal, change) else {**refusals, "leave": None}
     if client.is_change_author(caller.principal, change):
         refusals["revoke"] = None
-    elif workflow and refusals.get("deny", True):  # Who can deny needs no second way to end it.
+    elif workflow and (
+        "deny" not in refusals or refusals["deny"]
+    ):  # Who can deny needs no second way to end it.
         refusals["revoke"] = find_refusal(
             lambda: workflow.require_permission_to_revoke(caller.identity, change.id)
         )

@@ -166,8 +166,8 @@ READS = """(() => {
   const fields = [...document.querySelectorAll('input:not([type=hidden]), textarea, select')];
   const buttons = [...document.querySelectorAll('button')];
   return { low, levels, lang: document.documentElement.lang, title: document.title, mains: document.querySelectorAll('main').length,
-    unlabelled: fields.filter(e => !e.labels.length).length, bare: buttons.filter(e => !e.innerText.trim()).length,
-    small: buttons.filter(e => e.checkVisibility() && e.getBoundingClientRect().height < 24).length, scripts: document.scripts.length,
+    unlabelled: fields.filter(e => !e.labels.length).length, bare: buttons.filter(e => !e.textContent.trim()).length,
+    small: buttons.filter(e => e.getBoundingClientRect().height < 24).length, scripts: document.scripts.length,
     checked: seen.length, ids: [...document.querySelectorAll('[id]')].length - new Set([...document.querySelectorAll('[id]')].map(e => e.id)).size,
     heads: [...document.querySelectorAll('th')].filter(e => !e.scope).length,
     wide: document.documentElement.scrollWidth > innerWidth };
