@@ -55,6 +55,7 @@ from interlock.approvals.policy.expected_approvals import (
     describe_expected_approvals,
 )
 from interlock.approvals.policy.last_approver import TooFewApprovers
+from interlock.approvals.policy.leaving import can_only_leave
 from interlock.approvals.policy.quorum_terms import add_quorum_terms
 from interlock.approvals.policy.recent_bounds import add_recent_changes
 from interlock.approvals.policy.source_readers import (
@@ -62,7 +63,6 @@ from interlock.approvals.policy.source_readers import (
     TargetReader,
 )
 from interlock.approvals.registry import find_action
-from interlock.approvals.review.leaving import can_only_leave
 from interlock.approvals.state.changes import (
     HIDDEN_REASON_NOTICE,
     REPLACEMENT_NOTE_PREFIX,

@@ -39,6 +39,7 @@ from interlock.approvals.policy.checks import (
 from interlock.approvals.policy.decision import decide_who_must_sign
 from interlock.approvals.policy.effective_policy import ActionScope, EffectivePolicy, PolicyLoader
 from interlock.approvals.policy.last_approver import TooFewApprovers, require_enough_approvers
+from interlock.approvals.policy.leaving import can_only_leave
 from interlock.approvals.policy.night_gate import NightGate, find_night_attempt
 from interlock.approvals.policy.remaining_readers import (
     require_requester_still_reader,
@@ -53,7 +54,6 @@ from interlock.approvals.review.closing import (
 )
 from interlock.approvals.review.end_schedule import EndSchedule
 from interlock.approvals.review.joining import JoiningRequest
-from interlock.approvals.review.leaving import can_only_leave
 from interlock.approvals.review.night_approval import (
     add_night_offer,
     record_night_approval,

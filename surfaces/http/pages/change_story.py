@@ -24,7 +24,7 @@ _DESCRIPTION_BY_STATE = {
     "PROPOSED": "waits for a decision",
     "APPROVED": "approved, and waits to be made",
     "CLAIMED": "being made now",
-        "OUTCOME_UNKNOWN": "somebody must look at the object",
+    "OUTCOME_UNKNOWN": "somebody must look at the object",
     "EXPIRED": "it was not approved and made in time",
     "STALE": "the object is no longer what was previewed",
 }
