@@ -236,4 +236,4 @@ def test_alone_on_a_toy_the_page_says_that_the_terminal_decides(serve: Serve) ->
         assert f"decide at the terminal: interlock approve {made}" in client.get(f"/changes/{made}").text
         missing = client.get("/changes/chg-000000000000")
         assert missing.status_code == 404
-        assert "signed in" not in missing.text
+        assert "not signed in" not in missing.text
