@@ -10,7 +10,7 @@ import pytest
 from hypothesis import HealthCheck, given, settings
 from hypothesis import strategies as st
 
-DESCRIPTIONS = "8ab05288fca7"
+DESCRIPTIONS = "17d8830aca84"
 ALL = {"toolsets": ["all"], "calls_per_minute": 100_000}
 HOSTILE = (
     "--server=https://evil.example", "-shttps://evil.example", "--kubeconfig=/etc/passwd", "--as=root", "-", "--",

@@ -50,7 +50,9 @@ def subjects(split, people):
     change = split.request_change("bo")
     people["bo"].post(f"{split.chat_url}/ask", data={"question": "hello", "conversation": "talk"})
     firing = alert("WebDown", labels={"namespace": "shop"})
-    token = split.provider.token(sub="alertmanager", name="Alert Manager", email="am@example.com", groups=["sre"])
+    token = split.provider.token(
+        sub="alertmanager", name="Alert Manager", email="am@example.com", groups=["sre"]
+    )
     reply = httpx.post(
         f"{split.chat_url}/api/v1/alerts", json=webhook(firing), headers={"authorization": f"Bearer {token}"}
     )

@@ -7,7 +7,11 @@ import random
 import duckdb
 import pytest
 
-from interlock.tools.analysis.sql.engine.possible_totals import MAX_SEARCHED_NUMBERS, find_totals, iter_total_notes
+from interlock.tools.analysis.sql.engine.possible_totals import (
+    MAX_SEARCHED_NUMBERS,
+    find_totals,
+    iter_total_notes,
+)
 
 DRAW_BY_KIND = {
     "money": lambda rng: round(rng.lognormvariate(4, 1.5), 2),
