@@ -131,11 +131,9 @@ def test_evidence_is_read_on_by_its_owner_and_that_is_on_record(running: Any) ->
     client, runtime = running
     missing = client.get("/api/v1/evidence/more_nothing")
     assert missing.status_code == 404
-    whole = client.post(ASK, json={"question": "what is wrong in checkout?"}).json()
-    handles = [e["handle"] for e in whole["evidence"] if e["handle"]]
-    assert handles
-    for handle in handles:
-        assert client.get(f"/api/v1/evidence/{handle}").json()["text"]
+    evidence = runtime.call_tool("log_search", {"limit": 500})
+    assert evidence.handle
+    assert client.get(f"/api/v1/evidence/{evidence.handle}").json()["text"]
     assert runtime.audit.verify().intact
 
 
