@@ -110,3 +110,11 @@ def test_a_command_after_the_name_of_a_secret_stays(line):
 )
 def test_a_secret_in_backticks_is_hidden_also_inside_a_command(value):
     assert "horse" not in Redactor().clean_text(f"The password: `{value}`")
+
+
+@pytest.mark.parametrize("tags", ["!!binary", "&first !!str"])
+def test_a_tag_does_not_change_how_a_block_is_judged(tags):
+    plain, tagged = (
+        Redactor().clean_text(f"password:{tag} |\n  k8Qz3vTn7Lp2Xw9R\n") for tag in ("", f" {tags}")
+    )
+    assert tagged.replace(f" {tags}", "") == plain

@@ -57,7 +57,7 @@ class MultilineRecord:
             return False
         if self._is_worse_event(line) or not (self._continues_text(line) or self._continues_trace(line)):
             return False
-        if _build_log_stream_key(line) != _build_log_stream_key(self._first_line):
+        if build_log_stream_key(line) != build_log_stream_key(self._first_line):
             return False
         self._level = self._level or line.level
         self._last_line = line if line.at else self._last_line
@@ -133,7 +133,7 @@ def join_records(lines: Iterable[LogLine]) -> list[LogLine]:
     records: list[MultilineRecord] = []
     open_records: dict[tuple[str, ...], MultilineRecord] = {}
     for line in lines:
-        stream_key = _build_log_stream_key(line)
+        stream_key = build_log_stream_key(line)
         if not (stream_key in open_records and open_records[stream_key].try_append_row(line)):
             open_records[stream_key] = MultilineRecord(line)
             records.append(open_records[stream_key])
@@ -147,9 +147,9 @@ def join_records_newest_first(lines: Iterable[LogLine]) -> Iterator[LogLine]:
     for line in lines:
         held_lines.append(line)
         if open_times:
-            open_times.pop(_build_log_stream_key(line), None)
+            open_times.pop(build_log_stream_key(line), None)
         if can_continue_record(line):
-            open_times[_build_log_stream_key(line)] = line.at
+            open_times[build_log_stream_key(line)] = line.at
         open_times = {
             key: at for key, at in open_times.items() if not (at and line.at and at - line.at >= _MAX_ROW_GAP)
         }
@@ -255,7 +255,7 @@ def _is_exception_line(text: str) -> bool:
     return bool(EXCEPTION_LINE_PATTERN.match(text) or _OTHER_EXCEPTION_PATTERN.match(text))
 
 
-def _build_log_stream_key(line: LogLine) -> tuple[str, ...]:
+def build_log_stream_key(line: LogLine) -> tuple[str, ...]:
     if not line.tags:
         return line.path, line.host, *list_line_namespaces(line)
     containers = list_tag_values(line, list_label_name_variants("container"))

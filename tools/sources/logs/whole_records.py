@@ -17,7 +17,8 @@ from interlock.core.evidence.gaps import dismiss_failed_read, report_partial_rea
 from interlock.tools.sources.logs.backend import LogLine, LogPage, LogQuery
 from interlock.tools.sources.logs.levels import build_level_prefilter_regex, is_level_at_least
 from interlock.tools.sources.logs.match import MaySee, can_show_line
-from interlock.tools.sources.logs.multiline import join_records
+from interlock.tools.sources.logs.multiline import build_log_stream_key, join_records
+from interlock.tools.sources.logs.times import find_line_timestamp
 
 StoreSearch = Callable[[LogQuery, MaySee | None], LogPage]
 _MAX_READS, _MAX_READ_LINES = 10, 1_000
@@ -25,8 +26,6 @@ _READ_MARGIN = timedelta(seconds=1)
 _FRAME_PATTERN = re.compile(
     r'\s++(?:at |File "|from \S+:\d|/\S+\.go:\d|\.\.\. \d|Caused by: |Suppressed: |[~^]++$)'
 )
-_LONE_VALUE_PATTERN = re.compile(r"\s++(?:- |[a-z][\w.-]*+: )?\S++\s*+")
-"""An indented value that begins a record passed the filter only because it contains a level's word."""
 _OMITTED_ROWS_NOTE = "indented rows are left out: a search without a level shows them"
 
 
@@ -40,9 +39,6 @@ def complete_records(
     remaining_reads = _MAX_READS
     for record in records:
         is_wanted = is_level_at_least(record.level, query.level) and can_show_line(record, may_see)
-        if is_wanted and _LONE_VALUE_PATTERN.fullmatch(record.message.partition("\n")[0]):
-            yield replace(record, message=f"({_OMITTED_ROWS_NOTE})", fields={}, trace_row_count=0)
-            continue
         known_rows = _list_known_rows(record)
         if not is_wanted or len(known_rows) == record.trace_row_count + 1:
             yield record
@@ -60,6 +56,8 @@ def complete_records(
 def _list_known_rows(record: LogLine) -> list[str]:
     """List the rows that mean the same whatever stood above them. Python prints a line of code below a frame."""
     rows = record.message.rsplit("\n", record.trace_row_count)
+    if _begins_in_document(record):
+        return []
     return rows[:1] + [
         row
         for row_above, row in pairwise(rows)
@@ -69,6 +67,12 @@ def _list_known_rows(record: LogLine) -> list[str]:
     ]
 
 
+def _begins_in_document(record: LogLine) -> bool:
+    """Such a row passed the filter because it contains a level's word."""
+    first_row = record.message.partition("\n")[0]
+    return first_row.startswith(("  ", "\t")) and find_line_timestamp(first_row)[0] is None
+
+
 def _read_record(
     record: LogLine, query: LogQuery, may_see: MaySee | None, search: StoreSearch
 ) -> LogLine | None:
@@ -76,7 +80,8 @@ def _read_record(
         return None
     nearby_query = replace(
         query, level="", text="", regex="", whole_words="", line_filter=None, take_line=None, max_scanned=None,
-        start=record.at - timedelta(milliseconds=1), end=record.at + _READ_MARGIN,
+        start=record.at - (_READ_MARGIN if _begins_in_document(record) else timedelta(milliseconds=1)),
+        end=record.at + _READ_MARGIN,
         limit=_MAX_READ_LINES, returns_raw_lines=True,
     )  # fmt: skip
     try:
@@ -84,10 +89,21 @@ def _read_record(
     except InterlockError as error:
         dismiss_failed_read(error)
         return None
-    return next(
-        (other for other in nearby_records if _identify_record(other) == _identify_record(record)), None
+    first_row = record.message.partition("\n")[0]
+    own_records = (
+        other for other in nearby_records if build_log_stream_key(other) == build_log_stream_key(record)
     )
-
-
-def _identify_record(record: LogLine) -> tuple[object, ...]:
-    return record.at, record.host, record.tags, record.message.partition("\n")[0]
+    text_above = ""
+    for other in own_records:
+        if text_above and _begins_in_document(other):
+            message = f"{text_above}\n{other.message}"
+            whole_record = replace(other, message=message, trace_row_count=message.count("\n"))
+        else:
+            whole_record = other
+        rows = other.message.split("\n")
+        if (other.at, rows[0]) == (record.at, first_row) or (
+            _begins_in_document(record) and first_row in rows
+        ):
+            return whole_record
+        text_above = whole_record.message
+    return None

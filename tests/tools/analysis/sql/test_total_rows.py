@@ -60,6 +60,7 @@ def test_each_number_of_a_total_is_a_sum_or_could_be_an_average(users, totals):
     ("rows", "row_count", "cost", "note"),
     [
         ("a,120\nb,\nc,35\nTotal,155", 3, 155, "left out: row 4 (Total: 155)"),
+        ("a,120\nb,35\nGrand Total,155", 2, 155, "left out"),
         ("a,120\nTotal,120", 1, 120, "left out"),
         ("a,120\nb,35\nTotal,40", 3, 195, "despite their label"),
         ("a,120\nTotal Energies,120", 2, 240, "despite their label"),

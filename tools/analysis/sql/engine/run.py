@@ -157,7 +157,7 @@ def _check_query(
     # The readers of an answer do not see the query, so a note about its own texts is for its author.
     notes = [*iter_empty_cell_notes(connection, tree, tables), *map(mark_as_advice, notes_by_value.values())]
     _start_time_limit()
-    return [*notes, *finder.iter_hidden_value_notes(tree)], list(notes_by_value)
+    return [*notes, *map(mark_as_advice, finder.iter_hidden_value_notes(tree))], list(notes_by_value)
 
 
 def _start_time_limit() -> None:

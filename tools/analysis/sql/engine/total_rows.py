@@ -18,7 +18,7 @@ from interlock.tools.analysis.sql.engine.column_types import CELL, Conversion
 from interlock.tools.analysis.sql.files.packing import PackedTable
 from interlock.tools.analysis.sql.messages import FLAG, JSON, TEXT, TIME
 
-_LABEL_PATTERN = re.compile(r"(?i)\b(?:sub|grand)?totals?\b")
+_LABEL_PATTERN = re.compile(r"(?i)\b(?:(?:sub|grand)[ -]?)?totals?\b")
 _MAX_LABEL_CHARS, _MAX_NAMED_ROWS, _MAX_EARLIER_TOTALS = 80, 8, 100
 _ROUNDING_SHARE = 0.001
 _MIN_PARTS = 3
