@@ -95,7 +95,7 @@ def test_a_return_wakes_the_worker_waits_for_no_cap_and_is_not_cancelled(gate):
     assert find_cap_delay(gate.change_store, row, return_proposal, gate.rules()) is None
     assert find_cap_delay(gate.change_store, row, replace(return_proposal, returns=""), gate.rules())
     with pytest.raises(PolicyDenied, match="not cancelled"):
-        gate.workflow._require_permission_to_revoke(row, gate.decider("ana").principal, gate.rules())
+        gate.workflow.revoke_change(gate.decider("ana").principal, row.id, "no")
     with pytest.raises(PolicyDenied, match="not cancelled"):
         gate.change_client.withdraw_change(gate.who("ana"), attempt.id, note="no")
 
