@@ -20,7 +20,7 @@ from interlock.approvals.state.follow_ups import FollowUp, FollowUpStore
 from interlock.approvals.state.night_approvals import NightApproval, find_night_approval
 from interlock.approvals.state.proposal import ChangeRequest, parse_stored_request
 from interlock.approvals.state.store import WITHDRAW_EVENT, ChangeRow, ChangeStore
-from interlock.approvals.state.undo_links import find_finished_undo, is_undo_of
+from interlock.approvals.state.undo_links import is_undo_of, list_undo_chain
 from interlock.approvals.state.withdrawals import list_leavers
 from interlock.core.errors import BadInput
 from interlock.core.identity import Principal
@@ -68,6 +68,8 @@ class ChangeReader:
         request = parse_stored_request(row.request)
         is_undo = bool(request.undoes) and is_undo_of(self._change_store, request, request.undoes)
         can_be_undone = change.outcome is not None and change.outcome.can_be_undone
+        undo_ids = list_undo_chain(self._change_store, row) if can_be_undone else []
+        is_undone = len(undo_ids) % 2 == 1
         return replace(
             change,
             args=args if isinstance(args, dict) else {},
@@ -77,7 +79,8 @@ class ChangeReader:
             stopped_by=self._find_stopper(row),
             left_by=list_leavers(self._change_store, row.id) if request.requesters[1:] else (),
             undoes=request.undoes if is_undo else "",
-            undone_by=find_finished_undo(self._change_store, row) if can_be_undone else "",
+            undone_by=undo_ids[-1] if is_undone else "",
+            redone_by=undo_ids[-1] if undo_ids and not is_undone else "",
         )
 
     def _find_stopper(self, row: ChangeRow) -> str:

@@ -177,6 +177,7 @@ class ChangeViewer(ChangeReader):
             follow_up=follow_up,
             undoes=mask(change.undoes),
             undone_by=mask(change.undone_by),
+            redone_by=mask(change.redone_by),
         )
 
     def _mask_foreign_ids(self, readers: Sequence[Principal], text: str) -> str:

@@ -6,18 +6,25 @@ Text from outside sources is escaped, so it adds no markup and links only to all
 from __future__ import annotations
 
 import re
-from collections.abc import Collection, Iterable, Iterator
+from collections.abc import Collection, Iterable, Iterator, Sequence
 from functools import partial
 from typing import TYPE_CHECKING, NamedTuple
 
 from interlock.agent.incidents.fix import describe_fix
+from interlock.agent.incidents.incident import list_fix_change_ids
 from interlock.agent.incidents.postmortem import Postmortem, PostmortemMoment
 from interlock.core.clock import format_short_age
-from interlock.core.identity.display_names import DisplayNames
 from interlock.core.redaction.markdown_safety import sanitize_markdown
 from interlock.core.text.invisible_chars import escape_invisible_chars
 from interlock.core.text.wording import capitalize_sentence, join_first_names
 from interlock.surfaces.answers import split_sentences
+from interlock.surfaces.change_summary import describe_requested_action
+from interlock.surfaces.change_words import (
+    describe_change_state,
+    describe_participants,
+    format_undo_title,
+    get_state_label,
+)
 from interlock.surfaces.incidents import MAX_LISTED_ALERTS
 
 if TYPE_CHECKING:
@@ -25,11 +32,13 @@ if TYPE_CHECKING:
     from interlock.approvals.state.changes import Change
 
 _MARKUP_PATTERN = re.compile(r"([\\`*\[\]|~]|(?<![A-Za-z0-9])_|_(?![A-Za-z0-9]))")
+_CHANGE_ID_SUFFIX_PATTERN = re.compile(r" \(chg-[0-9a-f]+\)")
 _EMPTY_SECTION_TEXT = "Nothing was recorded."
 _REPLAY_TIMELINE_TITLE = "While the recording was played (UTC)"
 _RULED_OUT_INTRO = "The automatic diagnosis ruled these out at triage, and its fix alone ended the symptom."
 _NOTHING_RULED_OUT_TEXT = (
-    "Nothing is listed, because the incident's fix and later answers do not confirm the automatic diagnosis."
+    "Nothing is listed. What the automatic checks ruled out counts only if they also found the cause, "
+    "its fix alone ended the symptom, and no later answer differs."
 )
 
 
@@ -54,7 +63,11 @@ def render_postmortem_markdown(
     """
     escape = partial(escape_markdown_line, allowed_hosts=allowed_hosts)
     incident = postmortem.incident
-    lines = [f"# {escape(incident.title)}", "", *map(escape, describe_incident_outcome(incident))]
+    lines = [
+        f"# {escape(incident.title)}",
+        "",
+        *map(escape, describe_incident_outcome(incident, postmortem.changes)),
+    ]
     for section in list_postmortem_sections(postmortem, decisions=decisions, answers=answers):
         lines += ["", f"## {section.title}"]
         if section.intro:
@@ -72,9 +85,9 @@ def list_postmortem_sections(
         moment for moment in postmortem.timeline if postmortem.is_on_recording and moment.is_own_time
     ]
     moments = [moment for moment in postmortem.timeline if moment not in replay_moments]
-    yield _build_section("Timeline (UTC)", _format_timeline_lines(moments, postmortem.names))
+    yield _build_section("Timeline (UTC)", _format_timeline_lines(moments, postmortem))
     if replay_moments:
-        yield _build_section(_REPLAY_TIMELINE_TITLE, _format_timeline_lines(replay_moments, postmortem.names))
+        yield _build_section(_REPLAY_TIMELINE_TITLE, _format_timeline_lines(replay_moments, postmortem))
     causes = list(postmortem.causes)
     if postmortem.model_finding:
         causes.insert(0, f"The model's finding at triage: {postmortem.model_finding}")
@@ -102,13 +115,17 @@ def escape_markdown_line(text: str, allowed_hosts: Collection[str]) -> str:
     )
 
 
-def describe_incident_outcome(incident: Incident) -> Iterator[str]:
+def describe_incident_outcome(incident: Incident, changes: Sequence[Change] = ()) -> Iterator[str]:
     """Say how the incident ended. The brief describes a running incident and its next step, so it fits only that."""
     ended_at = incident.ended_at
     if ended_at:
         duration = format_short_age(ended_at, incident.present_began_at)
         yield f"The alerts ended at {ended_at:%Y-%m-%d %H:%M} UTC, {duration} after they began."
-        yield f"{capitalize_sentence(describe_fix(incident.fix))}." if incident.fix else "No fix is recorded."
+        yield (
+            f"{capitalize_sentence(_describe_incident_fix(incident, changes))}."
+            if incident.fix
+            else "No fix is recorded."
+        )
     if not incident.brief:
         yield incident.problem or "It was not triaged."
     elif not ended_at:
@@ -139,35 +156,53 @@ def _describe_incident_impact(postmortem: Postmortem) -> Iterator[str]:
     )
 
 
-def _format_timeline_lines(moments: Iterable[PostmortemMoment], names: DisplayNames) -> Iterator[str]:
+def _format_timeline_lines(moments: Iterable[PostmortemMoment], postmortem: Postmortem) -> Iterator[str]:
+    names, titles = postmortem.names, _format_change_titles(postmortem.changes)
     for moment in moments:
+        text = f"{titles[moment.change_id]}: {moment.text}" if moment.change_id else moment.text
+        text = names.replace_ids(_CHANGE_ID_SUFFIX_PATTERN.sub("", text))
         principal_suffix = f" ({names.replace_ids(moment.principal)})" if moment.principal else ""
-        yield f"{moment.at:%Y-%m-%d %H:%M:%S} {names.replace_ids(moment.text)}{principal_suffix}"
+        yield f"{moment.at:%Y-%m-%d %H:%M:%S} {text}{principal_suffix}"
+
+
+def _format_change_titles(changes: Sequence[Change]) -> dict[str, str]:
+    changes_by_id = {change.id: change for change in changes}
+    return {
+        change.id: format_undo_title(change, changes_by_id.get(change.undoes))
+        or capitalize_sentence(describe_requested_action(change))
+        for change in changes
+    }
+
+
+def _describe_incident_fix(incident: Incident, changes: Sequence[Change]) -> str:
+    text = _CHANGE_ID_SUFFIX_PATTERN.sub("", describe_fix(incident.fix)) if incident.fix else ""
+    fix_ids = list_fix_change_ids(incident.fix)
+    if any(change.undone_by for change in changes if change.id in fix_ids):
+        return f"{text}; {'part of it' if fix_ids[1:] else 'it'} was undone later"
+    return text
 
 
 def _describe_changes_and_fix(postmortem: Postmortem) -> Iterator[str]:
-    names = postmortem.names
+    names, titles = postmortem.names, _format_change_titles(postmortem.changes)
     for change in postmortem.changes:
-        change_text = f"{change.id} {change.action} of {change.target}: {change.state}, asked for by"
-        decisions_text = "".join(
-            f"; {names.format_name(decision.principal)}: {decision.verdict}" for decision in change.decisions
+        state = ": ".join(filter(None, (get_state_label(change), describe_change_state(change))))
+        requesters = ", ".join(dict.fromkeys(map(names.format_name, change.requesters)))
+        milestones = change.follow_up.milestones if change.follow_up and not change.was_undone else ()
+        opening = f"{titles[change.id]} · {change.target}. {state}. Requested by {requesters}."
+        yield " ".join(
+            [opening, *describe_participants(change, names), *(last.text for last in milestones[-1:])]
         )
-        yield f"{change_text} {', '.join(dict.fromkeys(map(names.format_name, change.requesters)))}{decisions_text}{_describe_change_result(change)}"
     if fix := postmortem.incident.fix:
         principal_suffix = f" ({names.replace_ids(str(fix['principal']))})" if fix["principal"] else ""
-        yield f"{describe_fix(fix)}{principal_suffix}"
-
-
-def _describe_change_result(change: Change) -> str:
-    if change.state == "PROPOSED":
-        return ". It still awaits approval."
-    if change.follow_up and change.follow_up.milestones:
-        return f". {change.follow_up.milestones[-1].text}"
-    return ""
+        yield _describe_incident_fix(postmortem.incident, postmortem.changes) + principal_suffix
 
 
 def _format_postmortem_links(postmortem: Postmortem) -> Iterator[str]:
-    yield f"Incident {postmortem.incident.id}, conversation {postmortem.incident.conversation or 'none'}"
+    """Only this section has ids: those that open the incident and its changes. The JSON has the others."""
+    yield f"Incident {postmortem.incident.id}"
+    yield from (
+        f"{title}: {change_id}" for change_id, title in _format_change_titles(postmortem.changes).items()
+    )
     yield from (f"{name}: {address}" for address, name in postmortem.links.items())
     if postmortem.evidence:
-        yield f"Evidence: {'; '.join(postmortem.evidence)}"
+        yield f"Evidence: {'; '.join(citation.rpartition(' ')[0] for citation in postmortem.evidence)}"

@@ -8,6 +8,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from datetime import datetime
+from functools import partial
 from typing import TYPE_CHECKING
 
 from pydantic import JsonValue
@@ -40,6 +41,8 @@ class PostmortemMoment:
     principal: str = ""
     is_own_time: bool = False
     """Whether Interlock's clock gave the time. On a recording, that is another clock than the cluster's."""
+    change_id: str = ""
+    """The change that `text` is about. A surface names it."""
 
 
 @dataclass(frozen=True)
@@ -69,7 +72,11 @@ class Postmortem:
             "causes": list(self.causes),
             "ruled_out": list(self.ruled_out),
             "timeline": [
-                {"at": moment.at.isoformat(), "text": moment.text, "principal": moment.principal}
+                {
+                    "at": moment.at.isoformat(),
+                    "text": f"{moment.change_id}: {moment.text}".removeprefix(": "),
+                    "principal": moment.principal,
+                }
                 for moment in self.timeline
             ],
             "changes": [change.to_json() for change in self.changes],
@@ -160,26 +167,25 @@ def _iter_alert_timeline_entries(incident: Incident) -> Iterator[PostmortemMomen
 
 def _iter_event_timeline_entries(incident: Incident) -> Iterator[PostmortemMoment]:
     for event in incident.events:
+        if event.kind == "fixed" and event.change_ids:
+            continue  # The changes have their own entries, and a later verdict can outdate this one.
         # Only the first sentence is needed, because the cause has its own section.
         text = f"triaged: {event.text.partition('. ')[0]}" if event.kind == "triaged" else event.text
+        if event.kind == "earlier_fix":
+            text = f"the previous time, {text}"
         yield PostmortemMoment(event.at, text, event.principal, is_own_time=True)
 
 
 def _iter_change_timeline_entries(changes: Sequence[Change]) -> Iterator[PostmortemMoment]:
     for change in changes:
-        description = f"{change.action} of {change.target} ({change.id})"
-        yield PostmortemMoment(
-            change.requested_at, f"asked for {description}", ", ".join(change.requesters), is_own_time=True
-        )
+        build_moment = partial(PostmortemMoment, change_id=change.id)
+        yield build_moment(change.requested_at, "Requested", ", ".join(change.requesters), is_own_time=True)
         for decision in change.decisions:
-            yield PostmortemMoment(
-                decision.at,
-                f"decided on {description}: {decision.verdict}",
-                decision.principal,
-                is_own_time=True,
-            )
+            verdict = "Approved" if decision.verdict == "approve" else "Denied"
+            yield build_moment(decision.at, verdict, decision.principal, is_own_time=True)
+        opening = "Before the undo: " if change.was_undone else ""
         for milestone in change.follow_up.milestones if change.follow_up else ():
-            yield PostmortemMoment(milestone.at, f"{change.id}: {milestone.text}")
+            yield build_moment(milestone.at, opening + milestone.text)
 
 
 def _collect_alert_links(incident: Incident) -> dict[str, str]:

@@ -84,4 +84,5 @@ def select_change_view(policy: Policy, principal: Principal, change: Change) -> 
         owner_notice="",
         undoes="",
         undone_by="",
+        redone_by="",
     )

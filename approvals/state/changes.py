@@ -124,6 +124,13 @@ class Change:
     undoes: str = ""
     undone_by: str = ""
     """The ids of the change that this one takes back, and of the one that took this one back."""
+    redone_by: str = ""
+    """The id of the change that took its undo back. `undone_by` is then ''."""
+
+    @property
+    def was_undone(self) -> bool:
+        """Whether it was ever taken back. Its undo and its follow-up then belong to the past."""
+        return bool(self.undone_by or self.redone_by)
 
     @property
     def awaits_end(self) -> bool:
@@ -139,7 +146,7 @@ class Change:
     @property
     def _is_undone(self) -> bool:
         is_undone_by_end = self.ending is not None and self.ending.state not in ("skipped", "kept")
-        return is_undone_by_end or bool(self.undone_by)
+        return is_undone_by_end or self.was_undone
 
     @property
     def can_be_requested_again(self) -> bool:
@@ -259,6 +266,7 @@ class Change:
             f"{self.id} is {self.state}: {self.action} {self.target}",
             f"undo of {self.undoes}" if self.undoes else "",
             f"undone by {self.undone_by}" if self.undone_by else "",
+            f"redone by {self.redone_by}" if self.redone_by else "",
             f"stopped by {self.stopped_by}" if self.stopped_by else "",
             *(f"{person_id} left the request, and still counts as a requester" for person_id in self.left_by),
             self.note,
@@ -310,6 +318,7 @@ class Change:
             **({"left_by": [*self.left_by]} if self.left_by else {}),
             **({"undoes": self.undoes} if self.undoes else {}),
             **({"undone_by": self.undone_by} if self.undone_by else {}),
+            **({"redone_by": self.redone_by} if self.redone_by else {}),
             **({"ending": self.ending.model_dump(mode="json")} if self.ending else {}),
             **({"follow_up": self.follow_up.to_json()} if self.follow_up else {}),
             **({"night_approval": self.night_approval.to_json()} if self.night_approval else {}),

@@ -43,7 +43,19 @@ def find_undone_change(change_store: ChangeStore, request: ChangeRequest, cluste
     return ""
 
 
-def find_finished_undo(change_store: ChangeStore, row: ChangeRow) -> str:
+def list_undo_chain(change_store: ChangeStore, row: ChangeRow) -> list[str]:
+    """Return the ids of a change's undo, of that undo's undo, and so on. An even number leaves it in effect."""
+    undo_ids: list[str] = []
+    while (undo_id := _find_finished_undo(change_store, row)) and undo_id not in undo_ids:
+        undo_ids.append(undo_id)
+        try:
+            row, _ = change_store.get(undo_id)
+        except _INVALID_ROW_ERRORS:
+            break
+    return undo_ids
+
+
+def _find_finished_undo(change_store: ChangeStore, row: ChangeRow) -> str:
     """Return the id of the change that has taken this one back, or ''. An open pull request has not."""
     query = select(change.c.id, change.c.request, change.c.outcome).where(
         change.c.state == "SUCCEEDED",

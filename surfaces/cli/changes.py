@@ -313,7 +313,11 @@ def _iter_later_events(change: ChangeDocument) -> Iterable[str]:
     lines = [
         f"{_format_person(change, person_id)} left the request" for person_id in change.get("left_by", ())
     ]
-    lines += [f"{key.replace('_', ' ')} {change[key]}" for key in ("undoes", "undone_by") if key in change]
+    lines += [
+        f"{key.replace('_', ' ')} {change[key]}"
+        for key in ("undoes", "undone_by", "redone_by")
+        if key in change
+    ]
     return (escape_invisible_chars(line, multiline=False) for line in lines)
 
 

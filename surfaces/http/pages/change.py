@@ -25,13 +25,10 @@ from interlock.core.text.invisible_chars import escape_invisible_chars
 from interlock.core.text.wording import capitalize_sentence
 from interlock.surfaces.change_differences import Difference
 from interlock.surfaces.change_json import format_request_command
-from interlock.surfaces.change_summary import RequestSummary, describe_requested_action, summarize_request
+from interlock.surfaces.change_summary import RequestSummary, summarize_request
+from interlock.surfaces.change_words import format_undo_title, get_state_label
 from interlock.surfaces.http.pages.change_preview import render_change_preview
-from interlock.surfaces.http.pages.change_progress import (
-    can_still_move,
-    get_state_label,
-    is_in_progress,
-)
+from interlock.surfaces.http.pages.change_progress import can_still_move, is_in_progress
 from interlock.surfaces.http.pages.change_story import (
     list_next_requests,
     list_undo_warnings,
@@ -49,6 +46,7 @@ from interlock.surfaces.http.pages.forms import (
 )
 from interlock.surfaces.http.pages.html import EMPTY_HTML, Html, join_html, render_tag
 from interlock.surfaces.http.pages.layout import (
+    omit_command_hint,
     render_bullet_list,
     render_definition_list,
     render_error_alert,
@@ -107,7 +105,7 @@ def render_change_page(
         None if awaits_decision else story,
         _render_next_requests(change, view),
         render_settle_form(change, view),
-        _render_execution_outcome(change.outcome, is_demo=view.site.is_demo, is_undone=bool(change.undone_by))
+        _render_execution_outcome(change.outcome, is_demo=view.site.is_demo, is_undone=change.was_undone)
         if change.outcome
         else None,
         _render_approval_card(change.card, summary, title)
@@ -140,9 +138,8 @@ def render_change_page(
 
 def _format_title(change: Change, summary: RequestSummary, original: Change | None) -> str:
     """Return a title that leaves room for the place and the diff on a phone. The card has a longer finding whole."""
-    if change.undoes or change.action == "end-change":
-        subject = f"“{describe_requested_action(original)}”" if original else "an earlier change"
-        return f"{'Undo' if change.undoes else 'Return'} of {subject}"
+    if undo_title := format_undo_title(change, original):
+        return undo_title
     return summary.lead if 0 < len(summary.lead) <= _MAX_TITLE_LENGTH else summary.sentence
 
 
@@ -196,9 +193,9 @@ def _render_problem_alert(change: Change, view: ChangePageView) -> Html:
     """Render why a press failed. Its text stays here if its form is gone, and `times.js` carries it over a sign-in."""
     if view.problem is None:
         return EMPTY_HTML
-    message, hint = view.describe_error(view.problem), view.problem.hint
+    message, hint = view.describe_error(view.problem), omit_command_hint(view.problem.hint)
     if isinstance(view.problem, TransitionNotAllowed):
-        message, hint = f"This came too late. The change's state is now: {get_state_label(change)}.", None
+        message, hint = f"This came too late. The change's state is now: {get_state_label(change)}.", ""
     parts = (
         [render_tag("p", f"Rule: {view.problem.rule}", class_="soft")]
         if isinstance(view.problem, PolicyDenied)

@@ -14,8 +14,8 @@ from interlock.approvals.state.states import OPEN_STATES, STATES, State
 from interlock.core.identity.display_names import DisplayNames
 from interlock.surfaces.change_json import ENABLE_CHANGES_HINT
 from interlock.surfaces.change_summary import summarize_request
-from interlock.surfaces.http.pages.change_progress import STATE_LABELS, get_state_label, render_state_pill
-from interlock.surfaces.http.pages.change_story import describe_change_state
+from interlock.surfaces.change_words import STATE_LABELS, describe_change_state, get_state_label
+from interlock.surfaces.http.pages.change_progress import render_state_pill
 from interlock.surfaces.http.pages.filters import PAGE_SIZE, ListFilter
 from interlock.surfaces.http.pages.html import Html, render_tag
 from interlock.surfaces.http.pages.layout import (
@@ -99,6 +99,7 @@ def render_change_list_page(
         site=site,
         viewer_id=viewer.id,
         current_nav_item=CHANGES_NAV,
+        follow_url=list_filter.build_follow_url(CHANGES_NAV.path),
         include_time_script=True,
     )
 
@@ -150,4 +151,5 @@ def _render_change_list_item(change: Change, names: DisplayNames, now: datetime)
         render_tag("a", headline, href=f"/changes/{quote(change.id)}"),
         render_time_element(change.requested_at, format_utc_time(change.requested_at, now)),
         render_tag("p", " · ".join(filter(None, (summary.target, describe_change_state(change))))),
+        data_key=change.id,
     )

@@ -3,29 +3,19 @@
 from __future__ import annotations
 
 from interlock.approvals.state.changes import Change
+from interlock.surfaces.change_words import STEP_BY_OPEN_STATE, get_state_label
 from interlock.surfaces.http.pages.html import Html, render_tag
 
-_STEP_BY_OPEN_STATE = {"REQUESTED": 1, "PROPOSED": 2, "APPROVED": 3, "CLAIMED": 3}
 _STEPS = ("Requested", "Previewed", "Approved", "Applied")
-_WAITING_LABELS = {1: "Previewing", 2: "Needs approval", 3: "Applying"}
-_END_LABELS = {
-    "DENIED": "Denied",
-    "EXPIRED": "Expired",
-    "REVOKED": "Cancelled",
-    "STALE": "Outdated",
-    "FAILED": "Failed",
-    "OUTCOME_UNKNOWN": "Outcome unknown",
-}
-STATE_LABELS = (*_WAITING_LABELS.values(), "Applied", "Undone", "Refused", *_END_LABELS.values())
 _LABEL_BY_BAD_STAGE = {"not_helped": "Did not help", "unknown": "Effect unknown", "closed": "Closed"}
 _TONE_BY_STATE = {"SUCCEEDED": "good", "FAILED": "bad", "OUTCOME_UNKNOWN": "bad", "DENIED": "bad"}
 
 
 def is_in_progress(change: Change) -> bool:
     """Return whether the change or its follow-up can still move on by itself or by a decision."""
-    if change.state == "SUCCEEDED" and not change.undone_by:
+    if change.state == "SUCCEEDED" and not change.was_undone:
         return change.follow_up is None or change.follow_up.stage is None or bool(change.follow_up.waiting)
-    return change.state in _STEP_BY_OPEN_STATE
+    return change.state in STEP_BY_OPEN_STATE
 
 
 def can_still_move(change: Change) -> bool:
@@ -36,22 +26,12 @@ def can_still_move(change: Change) -> bool:
 
 def has_ended_symptom(change: Change) -> bool:
     return (
-        not change.undone_by and change.follow_up is not None and change.follow_up.stage in ("gone", "held")
+        not change.was_undone and change.follow_up is not None and change.follow_up.stage in ("gone", "held")
     )
 
 
-def get_state_label(change: Change) -> str:
-    if change.undone_by:
-        return "Undone"
-    if change.state == "DENIED" and not change.decisions:
-        return "Refused"
-    if change.state in _STEP_BY_OPEN_STATE:
-        return _WAITING_LABELS[_STEP_BY_OPEN_STATE[change.state]]
-    return _END_LABELS.get(change.state, "Applied")
-
-
 def render_state_pill(change: Change) -> Html:
-    tone = "warn" if change.state in _STEP_BY_OPEN_STATE else _TONE_BY_STATE.get(change.state, "")
+    tone = "warn" if change.state in STEP_BY_OPEN_STATE else _TONE_BY_STATE.get(change.state, "")
     tone = "" if change.undone_by else tone
     return render_tag("span", get_state_label(change), class_=f"pill {tone}".strip())
 
@@ -63,7 +43,7 @@ def render_change_progress(change: Change) -> Html:
         names[-1] = "Pull request"
     steps: list[tuple[str, str | None]] = [(name, "done") for name in names[: _count_finished_steps(change)]]
     follow_up = change.follow_up
-    if change.state in _STEP_BY_OPEN_STATE:
+    if change.state in STEP_BY_OPEN_STATE:
         steps.append((get_state_label(change), "current"))
         steps += [(name, None) for name in names[len(steps) :]]
     elif change.state != "SUCCEEDED" or change.undone_by:
@@ -86,8 +66,8 @@ def render_change_progress(change: Change) -> Html:
 def _count_finished_steps(change: Change) -> int:
     if change.state == "SUCCEEDED":
         return len(_STEPS)
-    if change.state in _STEP_BY_OPEN_STATE:
-        return _STEP_BY_OPEN_STATE[change.state]
+    if change.state in STEP_BY_OPEN_STATE:
+        return STEP_BY_OPEN_STATE[change.state]
     if change.state in ("FAILED", "OUTCOME_UNKNOWN", "STALE"):
         return 3
     return 2 if change.card else 1

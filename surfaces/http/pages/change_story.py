@@ -9,25 +9,17 @@ from urllib.parse import quote
 
 from pydantic import JsonValue
 
-from interlock.approvals.state.changes import NOT_WORKING_NOTE, Change
+from interlock.approvals.state.changes import Change
 from interlock.core.clock import parse_time
 from interlock.core.identity.display_names import DisplayNames
 from interlock.surfaces.change_differences import parse_card_differences
-from interlock.surfaces.http.pages.change_progress import get_state_label, render_change_progress
+from interlock.surfaces.change_words import describe_change_state, describe_participants, get_state_label
+from interlock.surfaces.http.pages.change_progress import render_change_progress
 from interlock.surfaces.http.pages.html import EMPTY_HTML, Child, Html, join_html, render_tag
 from interlock.surfaces.http.pages.layout import render_bullet_list
 from interlock.surfaces.http.pages.times import format_utc_time, render_time_element
 
 _RULE_PATTERN = re.compile(r" \(rule: [\w.-]+\)")
-_DESCRIPTION_BY_STATE = {
-    "REQUESTED": "requested, not previewed yet",
-    "PROPOSED": "waits for a decision",
-    "APPROVED": "approved, and waits to be made",
-    "CLAIMED": "being made now",
-    "OUTCOME_UNKNOWN": "somebody must look at the object",
-    "EXPIRED": "it was not approved and made in time",
-    "STALE": "the object is no longer what was previewed",
-}
 _LABEL_BY_EVENT = {
     "request": "Requested",
     "propose": "Previewed",
@@ -58,14 +50,7 @@ def render_change_story(change: Change, names: DisplayNames, deadline: Child = N
     note = _format_note(change.note, names)
     notes = [note, change.ending.format_status() if change.ending else ""]
     warnings = [change.format_cap_warning()]
-    people = [
-        f"{'Approved' if decision.verdict == 'approve' else 'Denied'} by {names.format_name(decision.principal)}."
-        for decision in change.decisions
-    ]
-    if change.stopped_by:
-        people.append(f"Stopped by {names.format_name(change.stopped_by)}.")
-    if change.left_by:
-        people.append(f"{names.format_names(change.left_by)} left the request.")
+    people = describe_participants(change, names)
     if approvers := change.approvers:
         warnings += [approvers.shortage, change.owner_notice]
         people += [f"Can still approve: {approvers.format_names(names)}"] if approvers.known_ids else []
@@ -78,22 +63,14 @@ def render_change_story(change: Change, names: DisplayNames, deadline: Child = N
             render_change_link("Undone by ", change.undone_by, "a later change")
             if change.undone_by
             else None,
+            render_change_link("Made again by ", change.redone_by, "a later change")
+            if change.redone_by
+            else None,
             *(render_tag("p", text, class_="remark") for text in notes if text),
             *(render_tag("p", text, class_="note warning") for text in warnings if text),
             render_tag("p", " ".join(people), class_="standing") if people else None,
             _render_follow_up(change),
         ]
-    )
-
-
-def describe_change_state(change: Change) -> str:
-    """Return what the state's label leaves unsaid, or ''. "Failed" alone would hide that a change is in place."""
-    if change.has_lost_job:
-        return "made, and its result is not known"
-    if change.undone_by:
-        return "made, and then taken back"
-    return (
-        NOT_WORKING_NOTE if change.note == NOT_WORKING_NOTE else _DESCRIPTION_BY_STATE.get(change.state, "")
     )
 
 
@@ -108,7 +85,7 @@ def _render_follow_up(change: Change) -> Html:
         return EMPTY_HTML
     lines = render_bullet_list(change.follow_up.format_lines(change.requested_at))
     return (
-        render_tag("details", render_tag("summary", "Before the undo"), lines) if change.undone_by else lines
+        render_tag("details", render_tag("summary", "Before the undo"), lines) if change.was_undone else lines
     )
 
 

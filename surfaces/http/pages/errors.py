@@ -31,7 +31,7 @@ from interlock.surfaces.auth.security_middleware import (
 from interlock.surfaces.auth.setup import AuthSetup
 from interlock.surfaces.error_responses import FAILURE_SCOPE_KEY
 from interlock.surfaces.http.pages.html import Html, join_html, render_tag
-from interlock.surfaces.http.pages.layout import render_error_alert, render_page
+from interlock.surfaces.http.pages.layout import omit_command_hint, render_error_alert, render_page
 from interlock.surfaces.http.pages.navigation import Site
 from interlock.surfaces.http.pages.responses import (
     FORM_SCOPE_KEY,
@@ -82,7 +82,7 @@ class ErrorPages:
         if caller := request.scope.get(CALLER_SCOPE_KEY):
             site = personalize_site_navigation(caller, self._auth, site)
             viewer_id = caller.principal.id
-        message, hint = error_body.get("error", ""), error_body.get("hint") or ""
+        message, hint = error_body.get("error", ""), omit_command_hint(error_body.get("hint"))
         if isinstance(error := request.scope.get(FAILURE_SCOPE_KEY), PolicyDenied):
             message = error.plain_message
         needs_sign_in = status == HTTPStatus.UNAUTHORIZED and self._auth.has_browser_sign_in

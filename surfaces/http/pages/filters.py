@@ -60,6 +60,10 @@ class ListFilter:
     def is_active(self) -> bool:
         return bool(self.criteria)
 
+    def build_follow_url(self, path: str) -> str:
+        """New rows arrive on the first page, so only that one follows."""
+        return "" if self.before else self.build_url(path)
+
     def build_url(self, path: str, **extra_parameters: str) -> str:
         """Return an address with the same search, at its first page."""
         return f"{path}?{urlencode(self.criteria | extra_parameters)}".removesuffix("?")

@@ -207,6 +207,11 @@ def render_section(title: str, *children: Child) -> Html:
     return render_tag("h2", title) + content if content.markup else EMPTY_HTML
 
 
+def omit_command_hint(hint: str | None) -> str:
+    """A hint that is a command is for the terminal. A page has links in its place."""
+    return "" if not hint or hint.startswith("interlock ") else hint
+
+
 def render_error_alert(text: str, hint: str | None = None, *extra_children: Child) -> Html:
     """Render an error message that screen readers announce at once."""
     return render_tag(

@@ -15,8 +15,8 @@ from interlock.approvals.registry import find_action
 from interlock.approvals.state.changes import Change
 from interlock.core.clusters.object_diff import PROPOSAL_ANNOTATION
 from interlock.core.messaging.outbox import Outbox
+from interlock.surfaces.change_words import describe_change_state
 from interlock.surfaces.cli.changes import format_change_details
-from interlock.surfaces.http.pages.change_story import describe_change_state
 from interlock.surfaces.slack.changes import build_change_message
 from tests.support.gate.runs import WEB, Waiting, ripen
 from tests.support.gate.world import World

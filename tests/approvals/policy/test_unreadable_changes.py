@@ -69,7 +69,15 @@ def test_one_unreadable_step_hides_every_field_that_was_read_from_the_cluster():
         "related",
         "owner_groups",
     )
-    change_fields = ("follow_up", "approvers", "cap_delay", "owner_notice", "undoes", "undone_by")
+    change_fields = (
+        "follow_up",
+        "approvers",
+        "cap_delay",
+        "owner_notice",
+        "undoes",
+        "undone_by",
+        "redone_by",
+    )
     with open_gate(build_version("scratch")) as gate:
         gate.bundle(HEADER, RULES + read_ban)
         change = gate.request_action(build_edit(build_version("scratch"), build_version("other")))

@@ -5,6 +5,7 @@ import random
 import pytest
 
 from interlock.core.errors import BadInput, InterlockError, PolicyDenied
+from interlock.surfaces.change_words import describe_change_state, format_undo_title, get_state_label
 from tests.support.gate.night import activate_signed_bundle
 
 NAMES = ("ana", "ben", "cho", "dan")
@@ -91,3 +92,12 @@ def test_only_the_exact_undo_is_linked_with_its_change_over_any_route(world):
     world.executor.execute_change(world.say("ben", undo).id)
     original = client.get(ana, change.id)
     assert original.undone_by == undo.id and not original.can_request_undo
+    inverse = client.get(ana, undo.id).outcome.inverse
+    redo = client.request_change(ana, inverse["action"], inverse["args"], reason="it was right")
+    world.executor.execute_change(world.say("ben", redo).id)
+    original, undo = client.get(ana, change.id), client.get(ana, undo.id)
+    assert (original.undone_by, original.redone_by, undo.undone_by) == ("", redo.id, redo.id)
+    assert not original.can_request_undo and client.get(ana, redo.id).can_request_undo
+    assert get_state_label(original) == "Applied"
+    assert describe_change_state(original) == "taken back, and then made again"
+    assert format_undo_title(redo, undo).startswith("Undo of the undo of “scale")

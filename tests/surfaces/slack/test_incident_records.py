@@ -157,7 +157,7 @@ def test_a_model_gets_the_records_of_all_incidents_and_the_button_those_of_one(s
     for text in (channel_prompt, postmortem):
         assert "marker-first-answer" in text and "marker-first-decision" in text
         assert made_change.id in text and "marker-verdict" in text
-        assert open_change.id in text and "awaits approval" in text
+        assert open_change.id in text and ("awaits approval" in text or "Needs approval" in text)
     assert "marker-second" not in postmortem and other_change.id not in postmortem
     assert "marker-first-answer [E7]" not in channel_prompt
     assert "marker-second-answer" in channel_prompt and other_change.id in channel_prompt

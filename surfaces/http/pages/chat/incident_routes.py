@@ -83,8 +83,10 @@ class IncidentPages:
         """Show the incidents that the reader may see, with the firing ones first."""
 
         def build_list_response(caller: Caller) -> Response:
-            sections = self._render_incident_search(caller.principal, ListFilter(request.query_params))
-            return self._build_page_response(caller, "Incidents", *sections)
+            list_filter = ListFilter(request.query_params)
+            sections = self._render_incident_search(caller.principal, list_filter)
+            follow_url = list_filter.build_follow_url(INCIDENTS_NAV.path)
+            return self._build_page_response(caller, "Incidents", *sections, follow_url=follow_url)
 
         return await self._context.serve_authenticated_page(request, build_list_response)
 
@@ -195,6 +197,7 @@ class IncidentPages:
                     if incident.brief
                     else incident.problem or "Looking into it.",
                 ),
+                data_key=incident.id,
             )
             for incident in incidents
         )

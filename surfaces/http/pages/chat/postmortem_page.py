@@ -19,7 +19,9 @@ def render_postmortem(postmortem: Postmortem, incident_path: str) -> Iterator[Ht
         render_tag("a", "Download", href=markdown_url, download=True),
         class_="onward",
     )
-    yield from (render_tag("p", line) for line in describe_incident_outcome(postmortem.incident))
+    yield from (
+        render_tag("p", line) for line in describe_incident_outcome(postmortem.incident, postmortem.changes)
+    )
     for section in list_postmortem_sections(postmortem):
         intro = render_tag("p", section.intro) if section.intro else None
         yield render_section(section.title, intro, render_bullet_list(section.bullets))

@@ -36,13 +36,17 @@ def render_health_findings(findings: Sequence[Health], names: DisplayNames) -> H
 
 
 def _summarize_health(findings: Sequence[Health]) -> str:
+    is_halted = any(
+        finding.name == "changes" and finding.detail.startswith("halted:") for finding in findings
+    )
+    opening = "Changes are halted. " if is_halted else ""
     for state, label in (
         ("fail", "These parts do not work"),
-        ("warn", "Interlock works, with warnings about"),
+        ("warn", "Warnings about" if is_halted else "Interlock works, with warnings about"),
     ):
         names = dict.fromkeys(_get_check_title(finding) for finding in findings if finding.state == state)
         if names:
-            return f"{label}: {', '.join(names)}."
+            return f"{opening}{label}: {', '.join(names)}."
     return "Everything works."
 
 

@@ -146,6 +146,9 @@ def test_an_old_open_change_is_listed_and_those_who_may_halt_and_resume(browser,
     assert violations(ana) == []
     bo.open(f"{split.approvals_url}/changes")
     assert "Changes are halted: odd requests" in bo.text() and "Resume changes" not in bo.text()
+    with closing(split.sign_in("audrey")) as client:
+        health = client.get(f"{split.chat_url}/health").text
+        assert "Changes are halted." in health and "Interlock works" not in health
     with closing(split.sign_in("bo")) as client:
         csrf = client.get(f"{split.approvals_url}/api/v1/halt").headers["x-csrf-token"]
         for route in ("halt", "resume"):
@@ -158,6 +161,15 @@ def test_an_old_open_change_is_listed_and_those_who_may_halt_and_resume(browser,
     with split.runtime.store.read() as connection:
         halt = connection.execute(select(tables.halt)).one()
     assert (halt.principal, halt.lifted_by) == ("oidc:ana", "oidc:ana")
+
+
+def test_the_list_shows_a_new_request_and_an_unknown_change_leads_to_the_list(browser, split):
+    ana = open_as(browser, split, "ana", f"{split.chat_url}/changes/chg-ffffffffffff")
+    assert "no change" in ana.text() and "proposals" not in ana.text()
+    press(ana, "Changes")
+    split.request_change("bo", annotations={"note": "newcomer"})
+    wait_for_text(ana, "newcomer")
+    assert "No change waits" not in ana.text()
 
 
 def test_on_a_phone_the_demos_undo_warns_first_and_the_fix_then_says_that_it_was_undone(browser, tmp_path):

@@ -1,6 +1,7 @@
 """In the demo, a colleague sees the same incident, and its postmortem is the same on every way out."""
 
 import os
+import re
 
 import pytest
 from click.testing import CliRunner
@@ -53,6 +54,7 @@ def test_a_joined_fix_is_in_the_postmortem_and_a_colleague_sees_the_same_inciden
     owners_panels = tab.script(read_panels)
 
     tab.open(f"{demo_url}/incidents")
+    assert tab.script("document.querySelector('main[data-pending]').dataset.follow") == "/incidents"
     press(tab, "PaymentsDeclined")
     incident_url = tab.script("location.href")
     focus_control(tab, "Request: Roll acquirer back")
@@ -84,8 +86,23 @@ def test_a_joined_fix_is_in_the_postmortem_and_a_colleague_sees_the_same_inciden
     )
     assert markdown == CliRunner().invoke(postmortem, ["--demo", incident_url.rpartition("/")[2]]).stdout
     assert bullets == [line[2:].replace("\\", "") for line in markdown.splitlines() if line.startswith("- ")]
-    assert change_url.rpartition("/")[2] in markdown and "demo:approver: approve" in markdown
-    assert "REVOKED" not in markdown
+    story, _, links = markdown.partition("## Links")
+    assert change_url.rpartition("/")[2] in links and "Approved by demo:approver." in story
+    assert "Fixed by: roll acquirer back to revision 1.\n" in story and "stayed gone" in story
+    assert not re.search("Cancelled|SUCCEEDED|rollout-undo|chg-|not confirm the|changed before it", story)
+    assert not re.search("cv_|ev_", links)
     timeline = markdown.partition("## Timeline (UTC)\n\n")[2].partition("\n\n")[0].splitlines()
     assert "Suspect change: acquirer rollout" in timeline[0]
     assert len({line.split()[1] for line in timeline}) == 1, "all its times are of the recording's day"
+
+    tab.open(change_url)
+    press(tab, "Request the undo")
+    press(tab, "Continue as demo")
+    tab.script("document.querySelector('#reason').focus()")
+    tab.type("it was not the cause")
+    press(tab, "Approve the undo")
+    wait_for_text(tab, "applied and read back")
+    tab.open(f"{incident_url}/postmortem")
+    deeds = tab.text().partition("What was done")[2]
+    assert re.search("Roll back acquirer · .* Undone: made, and then taken back", deeds)
+    assert re.search("Undo of “roll back acquirer” · .* Applied", deeds) and "stayed gone" not in deeds
