@@ -1702,9 +1702,6 @@ routes:
   GET /conversations/{name}:
     has: []
     needs: []
-  GET /conversations/{name}/{number}/changes:
-    has: []
-    needs: []
   GET /conversations/{name}/{number}/csv/{item}:
     has: []
     needs: []

@@ -24,9 +24,9 @@ from interlock.tools.analysis.diagnose.findings.phrases import quote_excerpt
 from interlock.tools.analysis.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.analysis.diagnose.model import Finding, Statement
 from interlock.tools.analysis.diagnose.problem import RemedyKind, Symptom
-from interlock.tools.sources.kubernetes.related.conditions import GATEWAY_API_GROUP, iter_placed_conditions
+from interlock.tools.sources.kubernetes.related.conditions import iter_placed_conditions
 
-_RESOURCES = ("httproutes", "gateways")
+_RESOURCES = ("httproutes.gateway.networking.k8s.io", "gateways.gateway.networking.k8s.io")
 _FAILING_STATUS_BY_TYPE = {
     **dict.fromkeys(("Accepted", "ResolvedRefs", "Programmed"), "False"),
     **dict.fromkeys(("Conflicted", "PartiallyInvalid"), "True"),
@@ -36,7 +36,7 @@ _FAILING_STATUS_BY_TYPE = {
 def find_gateway_route_errors(context: DiagnosisContext) -> Iterator[Finding]:
     """Yield a finding for the first failing condition of each route and Gateway, with the others as details."""
     for resource_name in _RESOURCES:
-        for resource in context.list_optional_objects(f"{resource_name}.{GATEWAY_API_GROUP}"):
+        for resource in context.list_optional_objects(resource_name):
             failures = [
                 (place, condition)
                 for place, condition in iter_placed_conditions(resource)
@@ -46,7 +46,7 @@ def find_gateway_route_errors(context: DiagnosisContext) -> Iterator[Finding]:
                 continue
             (place, condition), *others = failures
             problem = f"is refused by {place}"
-            if resource_name == "gateways":
+            if resource_name.startswith("gateways"):
                 problem = f"has a fault on {place}" if place else "does not serve"
             details = (
                 Statement(
