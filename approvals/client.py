@@ -452,9 +452,9 @@ class ChangeClient(ChangeViewer):
     def request_again(
         self, principal: Principal, change_id: str, *, alias_ids: Sequence[str] = (), request_id: str = ""
     ) -> Change:
-        """Request a stale change anew. It gets a new preview, new votes and the principal as its only requester.
+        """Request a stale or halted change anew, with a new preview, new votes and the principal as its only requester.
 
-        Raises BadInput if it is not stale. Also raises the errors of `request_change`.
+        Raises BadInput if it is neither. Also raises the errors of `request_change`.
         """
         change = self.get(principal, change_id)
         if not change.can_be_requested_again:
@@ -465,7 +465,8 @@ class ChangeClient(ChangeViewer):
         request = parse_stored_request(row.request)
 
         def quote_reason(reason: str) -> str:
-            return f"repeats {change.id}, whose preview is outdated. Its reason: {reason}"
+            cause = "whose preview is outdated" if change.state == "STALE" else "that a halt cancelled"
+            return f"repeats a request {cause}. Its reason: {reason}"
 
         restricted_reason = request.restricted_reason
         return self.request_change(

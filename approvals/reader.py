@@ -19,6 +19,7 @@ from interlock.approvals.state.decisions import SignedDecision, parse_unverified
 from interlock.approvals.state.follow_ups import FollowUp, FollowUpStore
 from interlock.approvals.state.night_approvals import NightApproval, find_night_approval
 from interlock.approvals.state.proposal import ChangeRequest, parse_stored_request
+from interlock.approvals.state.states import OPEN_STATES
 from interlock.approvals.state.store import WITHDRAW_EVENT, ChangeRow, ChangeStore
 from interlock.approvals.state.undo_links import is_undo_of, list_undo_chain
 from interlock.approvals.state.withdrawals import list_leavers
@@ -77,6 +78,7 @@ class ChangeReader:
             follow_up=self._load_change_follow_up(change),
             night_approval=self._load_night_approval(change),
             stopped_by=self._find_stopper(row),
+            cancelled_by=self._find_canceller(row),
             left_by=list_leavers(self._change_store, row.id) if request.requesters[1:] else (),
             undoes=request.undoes if is_undo else "",
             undone_by=undo_ids[-1] if is_undone else "",
@@ -89,6 +91,11 @@ class ChangeReader:
         history = self._change_store.read_history(row.id)
         withdrawer_ids = (entry.principal for entry in history if entry.event == WITHDRAW_EVENT)
         return row.cancelled_by or next(filter(str.isprintable, withdrawer_ids), "")
+
+    def _find_canceller(self, row: ChangeRow) -> str:
+        history = self._change_store.read_history(row.id) if row.state in ("REVOKED", *OPEN_STATES) else ()
+        actor_ids = (entry.principal for entry in history if entry.event in (WITHDRAW_EVENT, "revoke"))
+        return next((id for id in actor_ids if id != "interlock" and id.isprintable()), "")
 
     def _load_night_approval(self, change: Change) -> NightApproval | None:
         if not any(decision.night_alert for decision in change.decisions):

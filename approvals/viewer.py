@@ -109,15 +109,17 @@ class ChangeViewer(ChangeReader):
             except (BadInput, UnknownName):
                 return False
 
+        def is_listed(row: ChangeRow) -> bool:
+            return bool(conversation or not row.joined_id) and is_visible(row)
+
         rows = self._change_store.list_changes_in_states(
-            states, limit=max(limit, 1), accept=is_visible, conversation=conversation, before=before
+            states, limit=max(limit, 1), accept=is_listed, conversation=conversation, before=before
         )
-        read_change = self._change_store.follow_join if conversation else self._change_store.get
         changes: dict[str, Change] = {}
         for row in rows:
             # One invalid row must not hide the other rows.
             with suppress(BadInput, UnknownName, NotFound):
-                current_row, decisions = read_change(row.id)
+                current_row, decisions = self._change_store.follow_join(row.id)
                 if current_row.id == row.id or is_visible(current_row):
                     changes[current_row.id] = self._build_redacted_change(
                         current_row,
@@ -264,7 +266,7 @@ class ChangeViewer(ChangeReader):
         raise PolicyDenied(
             "whoever asks cannot approve, and too few known approvers would be left without you",
             rule="last-approver",
-            hint=f"{change.id} asks for the same and is open: you can approve or deny it on its page",
+            hint=f"an open request ({change.id}) asks for the same: you can approve or deny it on its page",
         )
 
     def is_change_owner(self, principal: Principal, change: Change) -> bool:

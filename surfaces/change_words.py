@@ -45,7 +45,9 @@ def describe_participants(change: Change, names: DisplayNames) -> list[str]:
     ]
     if change.stopped_by:
         people.append(f"Stopped by {names.format_name(change.stopped_by)}.")
-    if change.left_by:
+    if change.cancelled_by:
+        people.append(f"Cancelled by {names.format_name(change.cancelled_by)}.")
+    if change.left_by and change.state != "REVOKED":
         people.append(f"{names.format_names(change.left_by)} left the request.")
     return people
 

@@ -69,7 +69,9 @@ def require_enough_approvers(
     requirements = get_proposal_approval_requirements(proposal, policy)
     if proposal.joiners:
         raise TooFewApprovers(
-            requirements, [], f"{proposal.id} asks for the same and is open: approve or deny it on its page"
+            requirements,
+            [],
+            f"an open request ({proposal.id}) asks for the same: approve or deny it on its page",
         )
     scope = build_action_scope(proposal)
     people = () if has_shortage() else filter(can_read, policy.list_known_people())

@@ -115,6 +115,8 @@ class Change:
     """If true, `reason` only says so. `ChangeReader.reveal_reason` checks the readers of `restricted_reason`."""
     stopped_by: str = ""
     """Who stopped the run of a change that is FAILED."""
+    cancelled_by: str = ""
+    """Who cancelled a change before its start, if a person did. The worker may have yet to close it."""
     is_held: bool = False
     """True if it waits until an author's message is read, and somebody looked."""
     ending: Ending | None = None
@@ -150,8 +152,9 @@ class Change:
 
     @property
     def can_be_requested_again(self) -> bool:
-        """Whether it went stale. A draft names its files' old content, and must be drafted again."""
-        return self.state == "STALE" and "draft" not in self.args
+        """Whether it went stale, or a halt cancelled it. A draft names its files' old content, and must be drafted again."""
+        was_halted = self.state == "REVOKED" and self.note.startswith(("halted: ", "changes are halted: "))
+        return (self.state == "STALE" or was_halted) and "draft" not in self.args
 
     @property
     def namespaces(self) -> list[str]:

@@ -94,6 +94,11 @@ class ChangeRow:
         """The stored request. Anyone who can insert rows can store any content."""
         return JsonView(self.request if isinstance(self.request, dict) else {})
 
+    @property
+    def joined_id(self) -> str:
+        """The id of the change that this request joined, or ''."""
+        return self.request_fields.get_text("joined_change") if self.state == "REVOKED" else ""
+
 
 @dataclass(frozen=True)
 class ChangeEvent:
@@ -474,8 +479,7 @@ class ChangeStore:
     def follow_join(self, change_id: str) -> tuple[ChangeRow, list[SignedDecision]]:
         """Return the change that a request joined, or else the request's own, as `get` does."""
         row, decisions = self.get(change_id)
-        joined_id = row.request_fields.get_text("joined_change")
-        return self.get(joined_id) if joined_id and row.state == "REVOKED" else (row, decisions)
+        return self.get(row.joined_id) if row.joined_id else (row, decisions)
 
     def list_changes_in_states(
         self,

@@ -68,7 +68,8 @@ class AuditSettings(RouteSettings):
     )
     push: PushSettings | None = None
     show_questions: bool = Field(
-        default=False, description="The audit page shows operators everyone's questions, not only their own."
+        default=False,
+        description="The audit page shows operators everyone's questions and tool arguments, not only their own.",
     )
 
     @model_validator(mode="after")

@@ -28,6 +28,9 @@ class ManagedBy:
     reverts: bool
 
 
+UNREAD_RELATION = "are not held here, so nothing is known of them"
+
+
 @dataclass(frozen=True)
 class Dependant:
     """An object that a change would affect, and its relation to the target.

@@ -280,7 +280,7 @@ def request_undo(
         if pending_change and not _can_join(client, principal, pending_change):
             return pending_change, False
         _require_spare_approver(client, principal, str(inverse["action"]), args)
-    reason = f"undoes {earlier_id}"
+    reason = "undoes an earlier change"
     follow_up = change.follow_up or FollowUp()
     if follow_up.is_symptom_gone or follow_up.is_last_check_clean or follow_up.stage in ("gone", "held"):
         reason += ". Warning: the symptom was gone after that change, so the fault may return."

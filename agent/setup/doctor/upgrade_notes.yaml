@@ -359,6 +359,12 @@
     - settings: [approvals.enabled]
       change: A request from chat is always a press, also without `request_by_press`. Somebody who only talked can then approve, and so can the requester of an earlier equal change, unless it was denied. Waiting proposals keep their requesters and stay valid.
       action: "Remove `request_by_press: false`, `bystanders_may_approve: true` and `requesters_per_change: true` from `changes` in the settings, the Helm values or the bundle. Until then, every press is refused. A program that read an answer's `requests` must pass an entry of `offers` to `POST /api/v1/changes` or to MCP's `request_change`."
+    - settings: [approvals.enabled]
+      change: A `stop` from somebody who joined a request now ends it for all, also from another thread.
+      action: Tell your team to press "Leave the request" on the change's page if the others still need it.
+    - settings: [approvals.split]
+      change: "`interlock doctor` and the health page report an older approvals service as down, because it writes no heartbeat."
+      action: Upgrade it too. The chart does so.
     - settings: [slack]
       change: The buttons under answers from before the upgrade no longer work, because they carry no digest.
       action: Ask again for an offer that you still need. Waiting changes and their cards are not affected.

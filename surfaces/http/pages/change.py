@@ -8,6 +8,7 @@ The requester's text is quoted outside the card, because it may be wrong or writ
 
 from __future__ import annotations
 
+import json
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from urllib.parse import quote
@@ -15,6 +16,7 @@ from urllib.parse import quote
 from pydantic import JsonValue
 
 from interlock.approvals.framework.action import CODE_NOT_CHECKED_NOTE
+from interlock.approvals.framework.model import BINDING_ARG
 from interlock.approvals.state.card import Card
 from interlock.approvals.state.card_findings import format_finding
 from interlock.approvals.state.changes import Change, Outcome
@@ -333,7 +335,11 @@ def _render_diff_line(line: str) -> Html:
 
 def _render_request_without_preview(change: Change, view: ChangePageView) -> Html:
     """Render the requested action and arguments of a change that has no preview yet."""
-    argument_lines = [f"{name}: {value}" for name, value in change.args.items()]
+    argument_lines = [
+        f"{name}: {value if isinstance(value, str) else json.dumps(value, ensure_ascii=False)}"
+        for name, value in change.args.items()
+        if name != BINDING_ARG
+    ]
     requester_names = ", ".join(map(view.site.names.format_name_with_id, change.requesters))
     return render_section(
         "What is requested",

@@ -38,9 +38,7 @@ def predict_refusals(
     refusals = _predict_verdict_refusals(workflow, caller, change) if workflow and has_session else {}
     if not caller.has_scope("request"):
         return refusals
-    for route in list_next_requests(change):
-        if _can_request_next(client, caller, change, route):
-            refusals[route] = None
+    refusals |= dict.fromkeys(list_allowed_requests(client, caller, change))
     if not has_session or not client.can_be_cancelled(change):
         return refusals
     if client.can_only_leave(caller.principal, change):
@@ -54,6 +52,12 @@ def predict_refusals(
             lambda: workflow.require_permission_to_revoke(caller.identity, change.id)
         )
     return refusals
+
+
+def list_allowed_requests(client: ChangeClient, caller: Caller, change: Change) -> list[str]:
+    """Return the routes of the requests that follow a change, and that this person may make."""
+    routes = list_next_requests(change) if caller.has_scope("request") else {}
+    return [route for route in routes if _can_request_next(client, caller, change, route)]
 
 
 def _predict_verdict_refusals(workflow: ApprovalWorkflow, caller: Caller, change: Change) -> Refusals:

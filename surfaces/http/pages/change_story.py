@@ -16,7 +16,7 @@ from interlock.surfaces.change_differences import parse_card_differences
 from interlock.surfaces.change_words import describe_change_state, describe_participants, get_state_label
 from interlock.surfaces.http.pages.change_progress import render_change_progress
 from interlock.surfaces.http.pages.html import EMPTY_HTML, Child, Html, join_html, render_tag
-from interlock.surfaces.http.pages.layout import render_bullet_list
+from interlock.surfaces.http.pages.layout import link_bracketed_changes, render_bullet_list
 from interlock.surfaces.http.pages.times import format_utc_time, render_time_element
 
 _RULE_PATTERN = re.compile(r" \(rule: [\w.-]+\)")
@@ -66,7 +66,7 @@ def render_change_story(change: Change, names: DisplayNames, deadline: Child = N
             render_change_link("Made again by ", change.redone_by, "a later change")
             if change.redone_by
             else None,
-            *(render_tag("p", text, class_="remark") for text in notes if text),
+            *(render_tag("p", link_bracketed_changes(text), class_="remark") for text in notes if text),
             *(render_tag("p", text, class_="note warning") for text in warnings if text),
             render_tag("p", " ".join(people), class_="standing") if people else None,
             _render_follow_up(change),
@@ -169,7 +169,7 @@ def render_change_history(
                 render_time_element(at, format_utc_time(at, now, "%H:%M:%S")),
                 f": {_LABEL_BY_EVENT.get(event, event.capitalize())}",
                 None if actor_id in own_ids else f" by {names.format_name(actor_id)}",
-                f" ({note})" if note and event != "join" else None,
+                link_bracketed_changes(f" ({note})") if note and event != "join" else None,
             )
         )
     return render_tag("ol", *rows) if rows else EMPTY_HTML

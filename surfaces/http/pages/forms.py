@@ -15,6 +15,7 @@ from urllib.parse import quote
 from interlock.approvals.state.card import Card
 from interlock.approvals.state.changes import Change
 from interlock.core.clock import parse_time
+from interlock.core.clusters.relations import UNREAD_RELATION
 from interlock.core.errors import BadInput, InterlockError, PolicyDenied, Unauthenticated
 from interlock.core.text.wording import (
     capitalize_sentence,
@@ -155,7 +156,9 @@ def render_decision_section(change: Change, view: ChangePageView) -> Html:
 
 def _render_risk_and_effect(card: Card) -> Html:
     """Render what must be in sight whenever the Approve button is. The page repeats it in full."""
-    effect = summarize_impact(card.radius)
+    known_lines = [line for line in card.radius if not line.endswith(UNREAD_RELATION)]
+    gaps = ["some effects are unknown"] if len(known_lines) < len(card.radius) else []
+    effect = summarize_impact([*known_lines, *gaps])
     if card.findings:
         effect = shorten_with_ellipsis(card.findings[0].format_sentence(), _MAX_EFFECT_LENGTH)
     warning_count = sum(finding.is_harm for finding in card.findings[1:]) + len(card.other_warnings)

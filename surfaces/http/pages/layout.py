@@ -212,12 +212,21 @@ def omit_command_hint(hint: str | None) -> str:
     return "" if not hint or hint.startswith("interlock ") else hint
 
 
+def link_bracketed_changes(text: str) -> Html:
+    """Show a change's id in brackets as a link. A terminal and Slack need the id itself."""
+    parts = re.split(r"(?<=\()(chg-[0-9a-f]+)(?=\))", text)
+    return join_html(
+        render_tag("a", "see it", href=f"/changes/{part}") if index % 2 else part
+        for index, part in enumerate(parts)
+    )
+
+
 def render_error_alert(text: str, hint: str | None = None, *extra_children: Child) -> Html:
     """Render an error message that screen readers announce at once."""
     return render_tag(
         "div",
-        render_tag("p", text),
-        render_tag("p", render_backticks_as_code(hint)) if hint else None,
+        render_tag("p", link_bracketed_changes(text)),
+        render_tag("p", render_backticks_as_code(hint, link_bracketed_changes)) if hint else None,
         *extra_children,
         class_="alert",
         role="alert",

@@ -37,7 +37,7 @@ def test_a_denied_request_bars_its_requester_and_a_refused_one_does_not(world):
 def test_the_last_approver_does_not_join_and_can_still_approve(world):
     limit_approvers(world)
     change = world.scale("ana")
-    assert f"{change.id} asks for the same" in world.scale("ben").note
+    assert f"({change.id}) asks for the same" in world.scale("ben").note
     assert world.scale("cho").id == change.id
     assert world.say("ben", change).state == "APPROVED"
 

@@ -10,7 +10,7 @@ from collections.abc import Callable, Iterator, Mapping, Sequence, Set
 
 from interlock.core.clusters.objects import KubeObject, ObjectRef, build_ref, get_scale_target
 from interlock.core.clusters.reader import ClusterReads
-from interlock.core.clusters.relations import Dependant
+from interlock.core.clusters.relations import UNREAD_RELATION, Dependant
 from interlock.core.clusters.rules.ingresses import list_service_routes
 from interlock.core.clusters.selectors import matches_label_selector
 from interlock.core.formats.json_view import JsonView
@@ -212,7 +212,7 @@ def _collect_pod_label_sets(
 
 def _describe_unserved_kinds(context: NamespaceContext) -> Iterator[Dependant]:
     for kind in context.unserved_kinds:
-        yield Dependant(kind, "are not held here, so nothing is known of them")
+        yield Dependant(kind, UNREAD_RELATION)
 
 
 def _find_config_dependants(reads: ClusterReads, subject: KubeObject) -> Iterator[Dependant]:

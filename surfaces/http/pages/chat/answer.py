@@ -5,7 +5,7 @@ evidence that each statement cites.
 from __future__ import annotations
 
 import re
-from collections.abc import Callable, Collection, Sequence
+from collections.abc import Callable, Collection, Mapping, Sequence
 from dataclasses import dataclass, field
 from datetime import datetime
 from urllib.parse import quote
@@ -54,6 +54,8 @@ class TurnView:
     links: LinkSettings = field(default_factory=LinkSettings)
     names: DisplayNames = field(default_factory=DisplayNames)
     changes: Sequence[Change] = ()
+    routes_by_change: Mapping[str, Sequence[str]] = field(default_factory=dict)
+    """The further requests, such as an undo, that the reader may make."""
     note_state: str = ""
     """What became of the proposed note, or '' for a reader who cannot confirm it."""
 

@@ -33,6 +33,7 @@ from interlock.core.identity.display_names import DisplayNames
 from interlock.core.policy import AuthzRequest, authorize
 from interlock.surfaces.auth.authn import Caller, require_read_scope
 from interlock.surfaces.auth.setup import AuthSetup
+from interlock.surfaces.http.pages.change_rights import list_allowed_requests
 from interlock.surfaces.http.pages.chat.answer import TurnView
 from interlock.surfaces.http.pages.chat.conversation_page import render_progress_event, render_waiting_page
 from interlock.surfaces.http.pages.chat.live_changes import assign_changes_to_turns
@@ -138,31 +139,40 @@ class ChatContext:
             links=self.links,
         )
 
-    def attach_changes(self, turns: Sequence[TurnView], reader: Principal) -> list[TurnView]:
-        """Add to each turn of a conversation the changes that followed it and that the reader may see."""
+    def attach_changes(self, turns: Sequence[TurnView], caller: Caller) -> list[TurnView]:
+        """Add to each turn of a conversation the changes that followed it and that the caller may see."""
         if self.change_client is None or not turns:
             return list(turns)
         changes: Sequence[Change] = ()
+        routes: dict[str, list[str]] = {}
         with suppress(InterlockError):  # the answers stay readable while the policy or the database fails
             changes = self.change_client.list_visible_changes(
-                reader, limit=MAX_CHANGES, conversation=turns[0].turn.conversation
+                caller.principal, limit=MAX_CHANGES, conversation=turns[0].turn.conversation
             )
+            routes = {
+                change.id: list_allowed_requests(self.change_client, caller, change) for change in changes
+            }
         changes_by_turn = assign_changes_to_turns(turns, changes)
         names = self.auth.load_names() if changes else DisplayNames()
         return [
-            replace(turn_view, changes=changes_by_turn[turn_view.turn.number], names=names)
+            replace(
+                turn_view,
+                changes=changes_by_turn[turn_view.turn.number],
+                names=names,
+                routes_by_change=routes,
+            )
             for turn_view in turns
         ]
 
     def load_turn(
-        self, conversation_id: str, number: int, reader: Principal, *, with_changes: bool = False
+        self, conversation_id: str, number: int, reader: Principal, *, changes_for: Caller | None = None
     ) -> TurnView:
         """Load one turn of a conversation by its number.
 
         Raises NotFound if it is not among the turns that `load_turns` returns.
         """
         turns = self.load_turns(conversation_id, reader)
-        for turn_view in self.attach_changes(turns, reader) if with_changes else turns:
+        for turn_view in self.attach_changes(turns, changes_for) if changes_for else turns:
             if turn_view.turn.number == number:
                 return turn_view
         raise NotFound("there is no such answer", hint="it may have passed its retention")

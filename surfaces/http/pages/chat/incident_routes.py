@@ -266,7 +266,7 @@ class IncidentPages:
             )
             if earlier_brief := join_briefs(findings[:-1]):
                 yield render_tag("p", f"Found earlier: {earlier_brief}")
-            (turn_view,) = self._context.attach_changes([triage_view], caller.principal)
+            (turn_view,) = self._context.attach_changes([triage_view], caller)
             turn_view = replace(turn_view, belongs_to_other_user=True)
             path = f"/incidents/{quote(incident.id)}"
             offers_path = f"{path}/{turn_view.turn.number}" if incident.state == "firing" else ""

@@ -14,7 +14,6 @@ from interlock.surfaces.http.pages.change_progress import (
     is_in_progress,
 )
 from interlock.surfaces.http.pages.change_story import (
-    list_next_requests,
     render_change_story,
     render_next_request_forms,
 )
@@ -84,7 +83,7 @@ def _render_change_card(change: Change, turn_view: TurnView) -> Html:
         "li",
         render_tag("p", render_tag("a", headline, href=f"/changes/{quote(change.id)}")),
         render_change_story(change, turn_view.names),
-        render_next_request_forms(change, list_next_requests(change)),
+        render_next_request_forms(change, turn_view.routes_by_change.get(change.id, ())),
     )
 
 

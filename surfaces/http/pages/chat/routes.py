@@ -200,7 +200,7 @@ class ChatPages:
             answered_ids = {view.turn.key.removeprefix(STOPPED_KEY_PREFIX) for view in turns}
             unanswered = [question for question in unanswered if question.receipt.id not in answered_ids]
             markup = self._render_conversation(
-                caller, name, context.attach_changes(turns, reader), unanswered, list_filter
+                caller, name, context.attach_changes(turns, caller), unanswered, list_filter
             )
             return build_html_response(markup, headers=CHAT_SCRIPT_HEADERS)
 
@@ -300,7 +300,7 @@ class ChatPages:
         """Show the incident that an answer describes."""
 
         def build_incident_response(caller: Caller) -> Response:
-            turn = self._context.load_turn(name, number, caller.principal, with_changes=True)
+            turn = self._context.load_turn(name, number, caller.principal, changes_for=caller)
             return build_html_response(
                 render_incident_page(self._context, caller, turn), headers=CHAT_SCRIPT_HEADERS
             )

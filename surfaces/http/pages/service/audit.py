@@ -73,6 +73,7 @@ _LABEL_BY_KIND = {
     "signout": "signed out",
     "upstream.fetched": "asked for an upstream package",
 }
+_JOINING_LABEL = "asked for the same as an open request"
 _ACTOR_FIELDS = ("principal", "by", "approver", "requesters")
 _HIDDEN_FIELD_PREFIXES = (
     "conversation",
@@ -136,6 +137,8 @@ def describe_record(record: Record, names: DisplayNames) -> tuple[str, str]:
     label = _LABEL_BY_KIND.get(record.kind, record.kind.replace(".", ": "))
     if record.kind == "question.answered" and record.body.get("automatic"):
         label = "had an automatic question run with their rights"
+    if record.kind == "change.revoke" and "joined" in record.body:
+        return _JOINING_LABEL, _format_record_details({"request": record.body.get("request")})
     return label, names.replace_ids(_format_record_details(record.body))
 
 

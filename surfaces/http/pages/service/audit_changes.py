@@ -41,4 +41,4 @@ def _add_change(record: Record, store: Store, find_change: Callable[[str], Chang
     fields: dict[str, JsonValue] = {"request": describe_requested_action(change), "target": change.target}
     if reason := add_reason(store, record, {}).reason:
         fields["reason" if reason.salt else "reason (not covered by the audit log)"] = reason.text
-    return replace(record, body={**fields, **record.body}, reason=reason)
+    return replace(record, body={**fields, **record.body, "request": fields["request"]}, reason=reason)

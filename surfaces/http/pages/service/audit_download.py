@@ -2,7 +2,7 @@
 
 Threat: a part of the log is taken for the whole, or a file shows what the page hides.
 Mechanism: only the whole log in JSON lines has hashes. The name and the content of a part say that it is an extract.
-A hash would give away the hidden count of a word search, so a log with one is only handed out without hashes.
+A hash would give away a hidden field. So the whole log needs `audit.show_questions`, and a log without word searches.
 """
 
 from __future__ import annotations
@@ -42,6 +42,8 @@ def build_audit_download(audit_reader: AuditReader, *, is_csv: bool) -> Response
     """Raises StoreFailed if the download cannot be audited."""
     audit_log, extension = audit_reader.runtime.audit, "csv" if is_csv else "jsonl"
     extract = audit_reader.describe_search()
+    if not audit_reader.can_read_all_questions:
+        extract = f"{extract or 'all records'}, without the details of other people's questions"
     if not (extract or is_csv) and find_audit_records(
         audit_log, AuditSelection(kind_prefix=_WORD_SEARCH_KIND), 1
     ):

@@ -1,4 +1,8 @@
-"""Adds the questions to audit records. The log holds only their hashes, so that they can be erased."""
+"""Adds the questions to audit records, and takes out what repeats the questions that a reader may not read.
+
+The log holds only a question's hash, so that it can be erased. But a tool's arguments and errors can repeat its
+words, and a hash or a size confirms a guess.
+"""
 
 from __future__ import annotations
 
@@ -11,6 +15,20 @@ from interlock.core.audit import Record
 
 _PRIVATE_NOTE = "private; audit.show_questions would show it"
 _EXPIRED_NOTE = "no longer stored"
+_KINDS_WITH_WORDS = ("tool.", "question.", "model.", "logs.", "search", "request.read", "upstream.")
+_WORDLESS_FIELDS = frozenset(
+    {"principal", "conversation", "tool", "mode", "automatic", "provider", "model", "outcome", "act", "rule"}
+)
+
+
+def remove_question_traces(record: Record) -> Record:
+    """Keep only who used which tool or model, and which rule refused it."""
+    is_refused_call = record.kind == "policy.refused" and "conversation" in record.body
+    if not (is_refused_call or record.kind.startswith(_KINDS_WITH_WORDS)):
+        return record
+    return replace(
+        record, body={name: value for name, value in record.body.items() if name in _WORDLESS_FIELDS}
+    )
 
 
 def add_questions_to_records(

@@ -25,7 +25,6 @@ from interlock.core.errors import InterlockError, PolicyDenied
 from interlock.surfaces.auth.authn import Caller
 from interlock.surfaces.health import collect_health_findings
 from interlock.surfaces.http.pages.chat.context import HTML_MEDIA_TYPE, ChatContext
-from interlock.surfaces.http.pages.filters import ListFilter
 from interlock.surfaces.http.pages.html import Html, join_html, render_tag
 from interlock.surfaces.http.pages.layout import (
     STREAM_MARKER,
@@ -153,8 +152,11 @@ class ServicePages:
             list_filter.render_day_field("from"),
             list_filter.render_day_field("to"),
             category=list_record_categories(records),
+            # A tool's argument `by` gets a pseudonym too, and is no person.
             person={
-                id: names.format_name_with_id(id) for id in sorted(audit_reader.id_by_pseudonym.values())
+                id: names.format_name_with_id(id)
+                for id in sorted(audit_reader.id_by_pseudonym.values())
+                if ":" in id
             },
         )
         if list_filter.is_active and not records:
@@ -162,7 +164,7 @@ class ServicePages:
                 AUDIT_NAV.path, "records", names.format_name
             )
         rows = render_audit_records(records, names, SystemClock().now(), reader_id)
-        return join_html([verification, search_form, _render_audit_actions(list_filter), rows, page_links])
+        return join_html([verification, search_form, _render_audit_actions(audit_reader), rows, page_links])
 
     def _render_knowledge_overview(self, caller: Caller) -> Html:
         from interlock.tools.knowledge.runbook_lint.programs import read_last_commit_date
@@ -186,8 +188,10 @@ class ServicePages:
         )
 
 
-def _render_audit_actions(list_filter: ListFilter) -> Html:
-    subject = "these records" if list_filter.is_active else "the whole log"
+def _render_audit_actions(audit_reader: AuditReader) -> Html:
+    list_filter = audit_reader.filter
+    is_whole = audit_reader.can_read_all_questions and not list_filter.is_active
+    subject = "the whole log" if is_whole else "these records"
     links = (
         render_tag(
             "a", f"Download {subject} as {label}", href=list_filter.build_url(_DOWNLOAD_PATH, format=format)

@@ -83,7 +83,13 @@ def test_a_joiner_leaves_the_first_requester_cancels_and_nobody_gets_a_dead_butt
     assert list_buttons(ana) == ["Deny"] and "You had asked for it, so others decide" in ana.text()
     bo = open_as(browser, split, "bo", split.chat_url + path)
     press(bo, "Cancel the change", "it mended itself")
-    assert "Cancelled" in bo.text() and list_buttons(bo) == []
+    wait_for_text(bo, "Cancelled by Bo Chen")
+    assert list_buttons(bo) == []
+    bo.open(f"{split.chat_url}/changes")
+    assert bo.script("document.querySelectorAll('.earlier li').length") == 1
+    audit_text = open_as(browser, split, "audrey", f"{split.chat_url}/audit?person=oidc:ana").text()
+    assert "joined a request" in audit_text and "revoked" not in audit_text
+    assert "request: chg-" not in audit_text
     wait_for_text(ana, "Withdrawn by Bo Chen (it mended itself)")
     assert "REVOKED" not in ana.text()
 
@@ -161,6 +167,9 @@ def test_an_old_open_change_is_listed_and_those_who_may_halt_and_resume(browser,
     with split.runtime.store.read() as connection:
         halt = connection.execute(select(tables.halt)).one()
     assert (halt.principal, halt.lifted_by) == ("oidc:ana", "oidc:ana")
+    bo = open_as(browser, split, "bo", f"{split.chat_url}/changes/{change.id}")
+    press(bo, "Request again")
+    assert "repeats a request that a halt cancelled" in bo.text()
 
 
 def test_the_list_shows_a_new_request_and_an_unknown_change_leads_to_the_list(browser, split):

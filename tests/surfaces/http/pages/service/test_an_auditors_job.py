@@ -23,7 +23,8 @@ REASON = "=1+1 fits the runbook, " + "and it is long, " * 40 + "to its end"
 
 @pytest.fixture(scope="module")
 def split(tmp_path_factory):
-    with serve_split(tmp_path_factory.mktemp("split"), alerts={"rules": [{"care": "list"}]}) as installation:
+    sections = {"alerts": {"rules": [{"care": "list"}]}, "audit": {"show_questions": True}}
+    with serve_split(tmp_path_factory.mktemp("split"), **sections) as installation:
         yield installation
 
 
