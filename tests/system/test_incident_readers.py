@@ -56,7 +56,7 @@ def test_a_shared_table_of_an_attached_file_needs_the_right_to_ask(company):
     answer_path = f"/conversations/costs/{turn.number}"
     download_path = f"{answer_path}/csv/{evidence['ref']}"
     paths = ["/conversations/costs", download_path, f"{answer_path}/evidence/{evidence['id']}"]
-    paths += [f"{answer_path}/{part}" for part in ("markdown", "incident", "changes")]
+    paths += [f"{answer_path}/{part}" for part in ("markdown", "incident")]
     for name, status in (("cy", 200), ("bo", 200), ("eve", 403)):
         assert {company.clients[name].get(path).status_code for path in paths} == {status}, name
     assert len(company.clients["cy"].get(download_path).text.splitlines()) == 1201

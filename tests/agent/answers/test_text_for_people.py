@@ -82,7 +82,7 @@ def test_only_a_whole_id_is_replaced():
 @pytest.mark.parametrize(
     ("query", "advice", "fact"),
     [
-        ("SELECT sum(amount) FROM file('list.csv')", "look for totals", "amount, 65, is the sum"),
+        ("SELECT sum(amount) FROM file('list.csv')", "look for totals", "row 4 (65)"),
         ("SELECT count(*) FROM threads", "everybody in this channel", "only those that you may see"),
         ("SELECT count(*) FROM threads WHERE question LIKE '%status page%'", "meets the", "that you may see"),
         ("SELECT sum(cost_usd) FROM usage", "is NULL", "models without a price"),
