@@ -121,7 +121,7 @@ class ChatContext:
 
     def _attach_note_state(self, turn_view: TurnView, reader: Principal) -> TurnView:
         turn = turn_view.turn
-        if turn.principal != reader.id or "note" not in turn.answer_json or turn.answer.note is None:
+        if turn.principal != reader.id or turn.answer.note is None:
             return turn_view
         return replace(turn_view, note_state=read_proposal_state(self.runtime, turn.answer.note, turn))
 
