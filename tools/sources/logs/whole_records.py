@@ -104,6 +104,7 @@ def _read_record(
         if (other.at, rows[0]) == (record.at, first_row) or (
             _begins_in_document(record) and first_row in rows
         ):
-            return whole_record
+            is_milder = not is_level_at_least(whole_record.level, record.level)
+            return replace(whole_record, level=record.level) if is_milder else whole_record
         text_above = whole_record.message
     return None

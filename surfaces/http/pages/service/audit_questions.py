@@ -15,9 +15,21 @@ from interlock.core.audit import Record
 
 _PRIVATE_NOTE = "private; audit.show_questions would show it"
 _EXPIRED_NOTE = "no longer stored"
-_KINDS_WITH_WORDS = ("tool.", "question.", "model.", "logs.", "search", "request.read", "upstream.")
+_KINDS_WITH_WORDS = ("tool.", "question.", "model.", "logs.", "search", "request.read", "upstream.", "note.")
 _WORDLESS_FIELDS = frozenset(
-    {"principal", "conversation", "tool", "mode", "automatic", "provider", "model", "outcome", "act", "rule"}
+    {
+        "principal",
+        "conversation",
+        "tool",
+        "mode",
+        "automatic",
+        "provider",
+        "model",
+        "outcome",
+        "act",
+        "rule",
+        "note",
+    }
 )
 
 

@@ -50,7 +50,8 @@ def test_exactly_the_totals_of_a_report_are_left_out():
 
 @pytest.mark.parametrize(("users", "totals"), [("900", set()), ("23.5", {2}), ("47", {2})])
 def test_each_number_of_a_total_is_a_sum_or_could_be_an_average(users, totals):
-    rows = [["outage", "minutes", "users"], ["some", "10", "40"], ["some", "20", "7"], ["total", "30", users]]
+    rows = [["some", "10", "40"], ["some", "20", "7"], ["total", "30", users]]
+    rows = [["outage", "minutes", "users", "year"], *([*row, "2025"] for row in rows)]
     table = pack_sheet(rows, Redactor(), batch_bytes=500)
     with duckdb.connect(config={"threads": 1}) as connection:
         assert find_total_rows(connection, table, choose_conversions(connection, table))[0] == totals

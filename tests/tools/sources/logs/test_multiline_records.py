@@ -148,13 +148,14 @@ def test_a_search_by_level_hides_a_value_that_only_another_row_names(open_log, r
 @pytest.mark.system
 @pytest.mark.parametrize("open_log", ["files", "loki"], indirect=True)
 @pytest.mark.parametrize("row", ["  Fatal-{}", "  Error-{} # rotated", "  {} error"])
-def test_a_value_with_the_word_of_a_level_stays_hidden(open_log, row):
+def test_a_value_with_the_word_of_a_level_stays_hidden(open_log, row, request):
     at = minutes_ago(5)
     rows = [f"{at:%d-%b-%Y %H:%M:%S} UTC INFO settings", "password:", row.format(PASSWORD), "  error=timeout"]
     runner, _, scope = open_log([(at + timedelta(milliseconds=index), row) for index, row in enumerate(rows)])
     search = runner.call_tool("log_search", {"level": "error", **scope})
     assert PASSWORD not in f"{search.text} {search.data}"
     assert "left out" not in search.text
+    assert "error=timeout" in search.text or request.node.callspec.id.endswith("files")
 
 
 @pytest.mark.system

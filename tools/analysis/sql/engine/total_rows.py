@@ -108,7 +108,7 @@ def _count_parts_of_totals(
                 for total, start, number, (least, most) in zip(
                     sums, start_sums, rows[index], ranges, strict=True
                 )
-                if number
+                if number and not least == number == most < total - start
             ]
             matches = [is_sum for is_sum, _ in cells] if all(map(any, cells)) else []
             # Some columns of a total hold an average, a year or a distinct count, none above the sum.

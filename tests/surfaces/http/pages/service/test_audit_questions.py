@@ -1,0 +1,12 @@
+"""What a reader of the audit log may not read leaves no hash behind."""
+
+from dataclasses import fields
+
+from interlock.core.audit import Record
+from interlock.surfaces.http.pages.service.audit_questions import remove_question_traces
+
+
+def test_a_saved_note_keeps_its_author_and_loses_its_hash():
+    body = {"principal": "oidc:ana", "note": "note-1", "sha256": "ab" * 32}
+    record = Record(**{field.name: "" for field in fields(Record)} | {"kind": "note.saved", "body": body})
+    assert remove_question_traces(record).body == {"principal": "oidc:ana", "note": "note-1"}
