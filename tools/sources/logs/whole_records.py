@@ -37,6 +37,7 @@ def complete_records(
         yield from records
         return
     remaining_reads = _MAX_READS
+    yielded_keys: set[tuple[object, ...]] = set()
     for record in records:
         is_wanted = is_level_at_least(record.level, query.level) and can_show_line(record, may_see)
         known_rows = _list_known_rows(record)
@@ -45,7 +46,10 @@ def complete_records(
             continue
         remaining_reads -= 1
         if remaining_reads >= 0 and (whole_record := _read_record(record, query, may_see, search)):
-            yield whole_record
+            key = (whole_record.at, build_log_stream_key(whole_record), whole_record.message)
+            if key not in yielded_keys or not _begins_in_document(record):
+                yield whole_record
+            yielded_keys.add(key)
             continue
         if query.has_content_filter or query.take_line:
             report_partial_read("logs", f"in some records, {_OMITTED_ROWS_NOTE}")

@@ -15,7 +15,7 @@ from interlock.core.audit import Record
 
 _PRIVATE_NOTE = "private; audit.show_questions would show it"
 _EXPIRED_NOTE = "no longer stored"
-_KINDS_WITH_WORDS = ("tool.", "question.", "model.", "logs.", "search", "request.read", "upstream.", "note.")
+_KINDS_WITH_WORDS = ("tool.", "question.", "model.", "logs.", "search", "request.read", "upstream.")
 _WORDLESS_FIELDS = frozenset(
     {
         "principal",
@@ -28,13 +28,14 @@ _WORDLESS_FIELDS = frozenset(
         "outcome",
         "act",
         "rule",
-        "note",
     }
 )
 
 
 def remove_question_traces(record: Record) -> Record:
     """Keep only who used which tool or model, and which rule refused it."""
+    if record.kind.startswith(("note.", "feedback.")):
+        return replace(record, body={name: value for name, value in record.body.items() if name != "sha256"})
     is_refused_call = record.kind == "policy.refused" and "conversation" in record.body
     if not (is_refused_call or record.kind.startswith(_KINDS_WITH_WORDS)):
         return record

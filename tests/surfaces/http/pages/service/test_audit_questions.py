@@ -2,11 +2,14 @@
 
 from dataclasses import fields
 
+import pytest
+
 from interlock.core.audit import Record
 from interlock.surfaces.http.pages.service.audit_questions import remove_question_traces
 
 
-def test_a_saved_note_keeps_its_author_and_loses_its_hash():
+@pytest.mark.parametrize("kind", ["note.saved", "feedback.given"])
+def test_a_note_or_a_rating_keeps_its_author_and_loses_its_hash(kind):
     body = {"principal": "oidc:ana", "note": "note-1", "sha256": "ab" * 32}
-    record = Record(**{field.name: "" for field in fields(Record)} | {"kind": "note.saved", "body": body})
+    record = Record(**{field.name: "" for field in fields(Record)} | {"kind": kind, "body": body})
     assert remove_question_traces(record).body == {"principal": "oidc:ana", "note": "note-1"}
