@@ -94,6 +94,7 @@ def test_of_two_tabs_that_decide_at_once_one_counts(pages_service: Any, person: 
 
 def test_what_has_expired_is_decided_no_more(pages_service: Any, person: Person) -> None:
     bo = person("bo")
+    bo.send("Emulation.setScriptExecutionDisabled", value=True)  # or the page would follow, and drop its form
     bo.open(f"{pages_service.url}/changes")
     cy = person("cy")
     cy.open(f"{pages_service.url}/changes")
