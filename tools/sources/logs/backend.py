@@ -81,7 +81,7 @@ class LogQuery:
         return self.line_filter.criteria if self.line_filter else self
 
     @property
-    def joins_records(self) -> bool:
+    def merges_traces(self) -> bool:
         """Whether a record of several lines is one line. Other searches show single lines, as grep does."""
         return bool(self.level or self.take_line)
 

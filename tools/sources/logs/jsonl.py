@@ -259,7 +259,7 @@ class LineCollector:
         ):
             return
         self.end_record()
-        if self.query.joins_records:
+        if self.query.merges_traces:
             self.record, self._record_at = MultilineRecord(line), timestamp
             self._list_record_copies = list_copies
         else:

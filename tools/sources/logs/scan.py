@@ -234,7 +234,7 @@ class FileScan:
             collector.previous_time = next(filter(None, times), collector.previous_time)
         rows = [line]
         while (
-            collector.query.joins_records and can_continue_record(rows[-1]) and len(rows) <= _MAX_UNDATED_ROWS
+            collector.query.merges_traces and can_continue_record(rows[-1]) and len(rows) <= _MAX_UNDATED_ROWS
         ):
             if (row := next(record_lines, None)) is None:
                 break
@@ -246,7 +246,7 @@ class FileScan:
         if collector.record and next(skipped_lines, None):
             collector.end_record()
         for needed_line in reversed(needed_lines):
-            if collector.query.joins_records:
+            if collector.query.merges_traces:
                 collector.add_line(needed_line)
                 collector.scanned -= 1  # the block counts its skipped lines
             else:

@@ -34,7 +34,7 @@ class SkippedSecrets:
     def __init__(self, line_filter: LineFilter, query: LogQuery) -> None:
         self._line_filter = line_filter
         self._query = query
-        self._shows_plain_lines = not (query.take_line or query.max_message_length or query.joins_records)
+        self._shows_plain_lines = not (query.take_line or query.max_message_length or query.merges_traces)
         self._block: _BlockSecrets | None = None
         self._lines_before = 0
         self._is_first_block = True

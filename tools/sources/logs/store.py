@@ -250,7 +250,7 @@ def collect_newest_matches(
         return _Candidate(scanned_count, can_show_line(line, may_see)) if is_match else None
 
     scanned_lines = iter_lines_up_to_scan_limit()
-    if query.joins_records:
+    if query.merges_traces:
         records = join_records_newest_first(map(parse_store_line, scanned_lines))
         scanned_lines = complete_records(records, query, may_see, search_again)
     candidates = (

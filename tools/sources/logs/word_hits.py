@@ -123,7 +123,7 @@ class HitMatcher:
         line_ids = list(map(identify_line, lines))
         indexes = [index for index in safe_indexes if line_ids[index] in self._open_ids]
         self._open_ids.difference_update(line_ids[index] for index in indexes)
-        if self._query.joins_records:
+        if self._query.merges_traces:
             lines, indexes = _merge_traces(lines, indexes)
         self._reads.append((lines, indexes))
 
