@@ -121,6 +121,10 @@ def build_diagnosis_result(
         brief_sentences = [brief_sentences[0], verdict.caveat][:: -1 if verdict.doubts_only_neighbours else 1]
     elif verdict.state == "unknown" and not problems:
         brief_sentences = list(verdict.summary[:1])
+    omitted_sentences = _list_sentences_omitted_from_brief(problems, diagnosis_context.now, brief_sentences)
+    report_lines = _iter_report_lines(
+        diagnosed, verdict, [*omitted_sentences, *(noise_entry.support[0].text for noise_entry in noise)]
+    )
     behaviour = diagnosis_context.behaviour
     coverage = behaviour.coverage if behaviour else None
     focus = build_timeline_focus(diagnosis_context, chains, problems)
@@ -168,14 +172,7 @@ def build_diagnosis_result(
         report=[
             *brief_sentences,
             *([coverage.describe()] if coverage else []),
-            *_iter_report_lines(
-                diagnosed,
-                verdict,
-                [
-                    *_list_sentences_omitted_from_brief(problems, diagnosis_context.now, brief_sentences),
-                    *(noise_entry.support[0].text for noise_entry in noise),
-                ],
-            ),
+            *(line for line in report_lines if diagnosed.findings or f"{line}." not in brief_sentences),
             *describe_passed_checks(diagnosis_context, diagnosed),
             *format_timeline_lines(changes),
         ],
