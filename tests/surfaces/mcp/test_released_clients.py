@@ -118,14 +118,11 @@ def test_a_change_cannot_hide_its_files_from_the_review_of_a_coding_agent(child)
 
 
 def test_a_program_gets_the_whole_cause_chain_and_the_released_length_of_text(speak):
-    diagnose = ("diagnose", {"namespace": "checkout", "name": "checkout-api"})
-    _, (answer, diagnosis) = call_tools(speak.child(), [ASK_FOR_CAUSE, diagnose])
+    _, (answer, search) = call_tools(speak.child(), [ASK_FOR_CAUSE, ("log_search", {"limit": 500})])
     assert len(answer.structured_content["verdict"]["cause_chain"]) == 16
     assert answer.structured_content["truncated"] is False
-    assert (
-        15_000 < len(diagnosis.structured_content["text"]) == diagnosis.structured_content["next"]["offset"]
-    )
-    for result in (answer, diagnosis):
+    assert 0 < search.structured_content["next"]["offset"] < 15_000 < len(search.structured_content["text"])
+    for result in (answer, search):
         assert len(result.content[0].text.encode()) <= 10_000
 
 
