@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from typing import Literal
 
 from pydantic import ConfigDict, Field, SecretStr, model_validator
@@ -29,14 +30,21 @@ class Price(LazyModel):
         default=None,
         ge=0,
         description="The price of a million tokens that are read from the provider's cache. If it is not "
-        "set, the `input` price applies.",
+        "set, it is a tenth of `input` for Claude, GPT since 5 and Gemini since 2.5, and otherwise `input`.",
     )
     cache_write: float | None = Field(
         default=None,
         ge=0,
         description="The price of a million tokens that are written to the provider's cache. If it is not "
-        "set, the `input` price applies.",
+        "set, it is 1.25 times `input` for those models, and otherwise `input`.",
     )
+
+    def fill_cache_prices(self, model_id: str) -> Price:
+        """Add the provider's usual cache prices. A provider that charges nothing for writes reports none."""
+        if not re.search(r"claude|gpt-[5-9]|gemini-(?:2\.5|[3-9])", model_id, re.IGNORECASE):
+            return self
+        usual_prices = {"cached_input": self.input * CACHED_TOKEN_WEIGHT, "cache_write": self.input * 1.25}
+        return Price(**usual_prices | self.model_dump(exclude_none=True))
 
 
 class ModelSettings(LazyModel):
@@ -97,7 +105,7 @@ class ModelSettings(LazyModel):
     project: str = Field(default="", description="The Google Cloud project in which Vertex AI is called.")
     base_model: str = Field(
         default="",
-        description="The ID of the model behind a Bedrock ARN or a gateway's alias, from which Interlock "
+        description="The ID of the model behind a deployment, an ARN or an alias, from which Interlock "
         "learns what the model supports.",
     )
     effort: str = Field(
@@ -114,7 +122,8 @@ class ModelSettings(LazyModel):
         default=None,
         ge=2,
         description="The most tools that the model is sent in full. It calls the others by name, through one "
-        "of them. If it is not set, the limit is 12 for Ollama, 32 for Databricks and otherwise 128.",
+        "of them. If it is not set, it is 12 for Ollama. Other models get the most used tools in full, in a "
+        "list of about 12 kB.",
     )
     stream: bool = Field(
         default=True,

@@ -18,6 +18,8 @@ from langchain_core.runnables import Runnable
 from langchain_core.tools import BaseTool
 from pydantic import JsonValue
 
+from interlock.agent.llm.tool_list import INDIRECT_TOOL, list_callable_names
+
 BYTES_PER_TOKEN = 4
 
 
@@ -50,8 +52,9 @@ class ScriptedModel(BaseChatModel):
         tool_choice: str | None = None,
         **kwargs: Any,  # noqa: ANN401 - LangChain's signature
     ) -> Runnable[Any, AIMessage]:
-        """Remember the names of the tools."""
-        return self.bind(tool_names=[tool.name for tool in tools if isinstance(tool, BaseTool)], **kwargs)
+        """Remember the names of the tools, also of those that are called by name."""
+        names = list_callable_names([tool for tool in tools if isinstance(tool, BaseTool)])
+        return self.bind(tool_names=[name for name in names if name != INDIRECT_TOOL], **kwargs)
 
     def _generate(
         self,

@@ -51,7 +51,8 @@ def choose_runbook_scope(
     has_runbooks = any(source.kind != "iac" for source in library.folders)
     if not has_runbooks and not any(mention.is_runbook for mention in iter_links_in_query(query)):
         return None
-    return RunbookScope(library, list_restricted_folders(library) if is_shared else frozenset())
+    strict_folders = list_restricted_folders(library) if is_shared else frozenset()
+    return RunbookScope(library, strict_folders, is_unasked=True)
 
 
 def list_restricted_folders(library: KnowledgeBase) -> frozenset[str]:

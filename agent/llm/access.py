@@ -25,7 +25,6 @@ EXAMPLE_MODEL_NAME = "anthropic:claude-sonnet-5-6"
 
 Last checked: 2026-12-31.
 """
-SMALL_MODEL_TOOL_COUNT = 12
 _NAME_FORMAT_HINT = f"write it as provider:name, for example {EXAMPLE_MODEL_NAME} or ollama:qwen3"
 _CREDENTIAL_HEADER_PATTERN = re.compile(r"auth|key|token|secret|password|cookie|signature", re.IGNORECASE)
 _CLOUD_SECRET_VARIABLES = ("AZURE_CLIENT_SECRET", "AWS_SECRET_ACCESS_KEY", "AWS_SESSION_TOKEN")
@@ -47,8 +46,8 @@ class Provider:
     url: str = ""
     private: bool = False
     keyless: bool = False
-    max_tools: int = 128
-    """The longest list of tools that a request may have. The default is OpenAI's limit."""
+    max_tools: int | None = None
+    """The length of the list of tools, for models that are better at direct calls than at calls by name."""
 
 
 # The public URLs are explicit, because without a URL LANGSMITH_GATEWAY sends the prompt to LangSmith.
@@ -69,9 +68,7 @@ PROVIDERS = {
         "langchain_openai", "AZURE_OPENAI_API_KEY", ("AZURE_OPENAI_ENDPOINT",), private=True
     ),
     "azure_ai": Provider("langchain_openai", "AZURE_AI_API_KEY", ("AZURE_AI_ENDPOINT",), private=True),
-    "databricks": Provider(
-        "langchain_openai", "DATABRICKS_TOKEN", ("DATABRICKS_HOST",), private=True, max_tools=32
-    ),
+    "databricks": Provider("langchain_openai", "DATABRICKS_TOKEN", ("DATABRICKS_HOST",), private=True),
     "bedrock_converse": Provider("langchain_aws", "AWS_BEARER_TOKEN_BEDROCK", keyless=True),
     "google_genai": Provider(
         "langchain_google_genai",
@@ -80,7 +77,7 @@ PROVIDERS = {
         "https://generativelanguage.googleapis.com/",
     ),
     "google_vertexai": Provider("langchain_google_genai", keyless=True),
-    "ollama": Provider("langchain_ollama", keyless=True, max_tools=SMALL_MODEL_TOOL_COUNT),
+    "ollama": Provider("langchain_ollama", keyless=True, max_tools=12),
 }
 
 

@@ -46,7 +46,7 @@ from interlock.agent.llm.offered_tools import ToolDefinition, ToolOffering
 from interlock.agent.llm.prompts import FINAL_ANSWER_PROMPT
 from interlock.agent.llm.schemas import to_portable_schema
 from interlock.agent.llm.streaming import ModelHandler
-from interlock.agent.llm.tool_list import INDIRECT_TOOL, ToolLookup
+from interlock.agent.llm.tool_list import ToolLookup
 from interlock.agent.llm.tools import CompositeTool, ToolArtifact
 from interlock.core.call_order import get_current_branch
 from interlock.core.cancellation import Stopped
@@ -158,6 +158,7 @@ def _wrap_as_langchain_tool(definition: ToolDefinition, model_run: ModelRun) -> 
         name=definition.name,
         description=shorten_with_ellipsis(definition.description, MAX_TOOL_DESCRIPTION_LENGTH),
         args_schema=definition.schema,
+        metadata={"title": definition.title},
         func=call_tool_and_add_evidence,
         response_format="content_and_artifact",
     )
@@ -218,10 +219,9 @@ def run_agent_loop(
     composite_tools = (tool.name for tool in model_run.composite_tools)
     middleware = [
         ToolCallOrder(
-            context.spend,
-            stateful_tools={*model_run.extra_tools, *terraform_tools, *composite_tools, INDIRECT_TOOL},
+            context.spend, stateful_tools={*model_run.extra_tools, *terraform_tools, *composite_tools}
         ),
-        ToolLookup(tools),
+        ToolLookup(tools, model_run.offer.omitted_tools),
         ToolCallGuard(context.spend, context.redact),
         _Investigation(calls, model_run.closing_prompt),
         Fallback(calls),

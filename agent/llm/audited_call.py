@@ -9,6 +9,7 @@ from __future__ import annotations
 
 import hashlib
 import json
+import re
 from collections.abc import Sequence
 from dataclasses import dataclass
 
@@ -28,6 +29,7 @@ from interlock.agent.llm.failures import (
 from interlock.agent.llm.model_calls import FallbackModel, ModelCalls, extract_answer_text
 from interlock.agent.llm.streaming import ModelHandler, stream_model_reply
 from interlock.agent.llm.text_calls import convert_text_to_tool_calls
+from interlock.agent.llm.tool_list import list_callable_names
 from interlock.core.cancellation import poll_for_stop
 from interlock.core.clock import SystemClock
 from interlock.core.errors import InterlockError, PolicyDenied
@@ -35,6 +37,7 @@ from interlock.core.policy import authorize as ruled
 from interlock.core.policy import check, refusal
 from interlock.core.policy.egress import iter_egress_authz_requests
 
+_CACHE_WRITE_PATTERN = re.compile(r"cache_creation|ephemeral_")
 _TOKENS_PER_PICTURE = 1_600
 BYTES_PER_TOKEN = 4
 """An estimate for English text.
@@ -82,7 +85,7 @@ class PolicyAndAudit(AgentMiddleware):
                 report_usage(sum(tokens))
                 report_cost(cost_usd or 0)
             text = extract_answer_text(_require_usable_response(message))
-            return convert_text_to_tool_calls(message, text, [tool.name for tool in tools])
+            return convert_text_to_tool_calls(message, text, list_callable_names(tools))
         except BaseException as error:
             # The audit log has always used the outcome "Refused" for a policy denial.
             outcome = "Refused" if isinstance(error, PolicyDenied) else type(error).__name__
@@ -104,19 +107,17 @@ class PolicyAndAudit(AgentMiddleware):
             )
             cost_usd = spend.record_model_call(*tokens, fallback_model.price, estimated=True)
             return tokens, cost_usd
-        tokens, details = (
-            (usage["input_tokens"], usage["output_tokens"]),
-            usage.get("input_token_details", {}),
-        )
-        cache_write_counts = [
-            count for kind, count in details.items() if kind.startswith(("cache_creation", "ephemeral_"))
-        ]
-        cache_write_tokens = sum(count for count in cache_write_counts if isinstance(count, int))
+        tokens = (usage["input_tokens"], usage["output_tokens"])
+        details = usage.get("input_token_details", {})  # A tier is a prefix, as in `priority_cache_read`.
+        counts = [(kind, count) for kind, count in details.items() if isinstance(count, int)]
+        name = fallback_model.name
+        base_model = self.calls.context.limits.get_model_settings(name).base_model
+        model_id = base_model or f"{name} {message.response_metadata.get('model_name')}"
         cost_usd = spend.record_model_call(
             *tokens,
-            fallback_model.price,
-            cache_read_tokens=details.get("cache_read") or 0,
-            cache_write_tokens=cache_write_tokens,
+            fallback_model.price and fallback_model.price.fill_cache_prices(model_id),
+            cache_read_tokens=sum(count for kind, count in counts if kind.endswith("cache_read")),
+            cache_write_tokens=sum(count for kind, count in counts if _CACHE_WRITE_PATTERN.search(kind)),
         )
         return tokens, cost_usd
 

@@ -13,6 +13,7 @@ from langgraph.prebuilt.tool_node import ToolCallRequest
 from langgraph.types import Command
 
 from interlock.agent.llm.guard import identify_tool_call
+from interlock.agent.llm.tool_list import resolve_tool_call
 from interlock.agent.spend import Spend
 from interlock.core.call_order import Branch, create_ordered_branches
 
@@ -75,9 +76,10 @@ class ToolCallOrder(AgentMiddleware):
         keys: set[str] = set()
         for call, branch in zip(calls, create_ordered_branches(len(calls)), strict=True):
             planned = _PlannedCall(call, branch)
-            key = identify_tool_call(call)
+            direct_call = resolve_tool_call(call)
+            key = identify_tool_call(direct_call)
             may_exceed_budget = len(plan) >= self._spend.get_remaining_tool_calls()
-            if call["name"] in self._stateful_tools or key in keys or may_exceed_budget:
+            if direct_call["name"] in self._stateful_tools or key in keys or may_exceed_budget:
                 planned.waits_for = [earlier.finished for earlier in plan]
             keys.add(key)
             plan.append(planned)

@@ -3,8 +3,6 @@
 The history changes for a fallback model, a full context, or a refused signature. Each time, the reasoning that
 the change invalidates is removed from the start of the history and never put back, as Anthropic documents
 under "Preserved thinking". Later requests append to the changed history.
-
-If shorter tool results and fewer old answers do not fit, the short tool list is tried before more is cut.
 """
 
 from __future__ import annotations
@@ -15,7 +13,7 @@ from langchain.agents.middleware import AgentMiddleware, ModelRequest, ModelResp
 from langchain_core.messages import AIMessage, AnyMessage
 from langchain_core.tools import BaseTool
 
-from interlock.agent.llm.access import PROVIDERS, SMALL_MODEL_TOOL_COUNT, Provider
+from interlock.agent.llm.access import PROVIDERS
 from interlock.agent.llm.failures import Failure, classify_provider_error
 from interlock.agent.llm.messages import (
     AUTHOR_KEY,
@@ -66,25 +64,19 @@ class ContextFitting(AgentMiddleware):
             return replace(fit, returns_reasoning=False)
         if failure is not Failure.OVERFLOW or note_refused_default(request.model, error):
             return fit
-        tool_count = min(len(request.tools), self._choose_tool_limit(fit))
-        if fit.max_evidence_chars and tool_count > SMALL_MODEL_TOOL_COUNT:
-            # A second overflow shows a small context. The shorter list may leave room for all evidence.
-            return replace(fit, has_short_tool_list=True, max_evidence_chars=None)
         max_chars = fit.max_evidence_chars or measure_longest_evidence(request.messages)
         return replace(fit, max_evidence_chars=max(max_chars // 3, MIN_EVIDENCE_CHARS))
 
-    def _choose_tool_limit(self, fit: ContextFit) -> int:
-        if fit.has_short_tool_list:
-            return SMALL_MODEL_TOOL_COUNT
+    def _choose_tool_limit(self) -> int | None:
         name = self.calls.fallbacks.name
         provider = PROVIDERS.get(name.partition(":")[0])
-        provider_limit = provider.max_tools if provider else Provider.max_tools
+        provider_limit = provider.max_tools if provider else None
         return self.calls.context.limits.get_model_settings(name).max_tools or provider_limit
 
     def _fit_request(self, request: ModelRequest, fit: ContextFit) -> tuple[ModelRequest, list[str]]:
         """Return the request, and the names of what was shortened."""
         tools = [tool for tool in request.tools if isinstance(tool, BaseTool)]
-        tools = shorten_tool_list(tools, self._choose_tool_limit(fit))
+        tools = shorten_tool_list(tools, self._choose_tool_limit())
         messages = [self._drop_invalid_reasoning(message, fit) for message in request.messages]
         omissions: list[str] = []
         if fit.max_evidence_chars:

@@ -16,7 +16,9 @@ from interlock.agent.answers.answer import UNVERIFIED_PREFIX
 from interlock.core.evidence.gaps import format_unread
 from interlock.core.text.wording import shorten_with_ellipsis
 
-_CACHE_CONTROL = {"type": "ephemeral"}
+_CLAUDE_MARKER = ("cache_control", {"type": "ephemeral"})
+_GPT_MARKER = ("prompt_cache_breakpoint", {"mode": "explicit"})
+_MARKED_GPT_PATTERN = re.compile(r"gpt-(?:5\.(?:[6-9]|\d\d)|[6-9])", re.IGNORECASE)
 _BEDROCK_CACHING_MODEL_PATTERN = re.compile(r"anthropic\.claude-(?!3|v2|instant)|amazon\.nova")
 """Matches the Bedrock models that support prompt caching.
 
@@ -41,8 +43,8 @@ def add_prompt_cache_markers(request: ModelRequest, model_id: str) -> ModelReque
 
     For Claude, mark the system prompt, the earlier turns and the last message. The tools come before the
     system prompt, so its marker also covers them.
-    Bedrock models that support caching get a call argument instead. Other models
-    get nothing: OpenAI, Azure and Gemini cache without markers.
+    Bedrock models that support caching get a call argument instead. Since 5.6, GPT caches only a request's end
+    unless the system prompt is marked. An older GPT rejects that marker, and Gemini needs none.
     """
     model = request.model
     class_name = type(model).__name__
@@ -54,8 +56,14 @@ def add_prompt_cache_markers(request: ModelRequest, model_id: str) -> ModelReque
         if history_end is not None:
             messages[history_end] = _add_cache_marker(messages[history_end])
         return request.override(system_message=_add_cache_marker(request.system_message), messages=messages)
+    if (
+        hasattr(model, "use_responses_api")
+        and _MARKED_GPT_PATTERN.search(model_id)
+        and request.system_message
+    ):
+        return request.override(system_message=_add_cache_marker(request.system_message, _GPT_MARKER))
     if class_name == "ChatBedrockConverse" and _BEDROCK_CACHING_MODEL_PATTERN.search(model_id):
-        return request.override(model_settings={**request.model_settings, "cache_control": _CACHE_CONTROL})
+        return request.override(model_settings=request.model_settings | dict([_CLAUDE_MARKER]))
     return request
 
 
@@ -109,7 +117,9 @@ def format_conversation(messages: Sequence[BaseMessage]) -> str:
     Its own words count only as earlier answers, and without the lines that failed their check.
     """
     lines = []
-    for message in messages:
+    for sent_message in messages:
+        direct_reply = getattr(sent_message, "artifact", None)  # A tool's definition supports no statement.
+        message = direct_reply if isinstance(direct_reply, ToolMessage) else sent_message
         text = _EVIDENCE_BLOCK_PATTERN.sub("", message.text)
         if isinstance(message, AIMessage):
             if AUTHOR_KEY not in message.response_metadata:
@@ -159,6 +169,6 @@ def trim_history_and_evidence(
     return trimmed_messages, omissions
 
 
-def _add_cache_marker(message: MessageT) -> MessageT:
-    block = {"type": "text", "text": str(message.text), "cache_control": _CACHE_CONTROL}
+def _add_cache_marker(message: MessageT, marker: tuple[str, object] = _CLAUDE_MARKER) -> MessageT:
+    block = dict([("type", "text"), ("text", str(message.text)), marker])
     return message.model_copy(update={"content": [block]}) if message.text else message

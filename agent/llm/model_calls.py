@@ -95,7 +95,6 @@ class ContextFit:
     """How the requests to one model are reduced, after it has refused one."""
 
     max_evidence_chars: int | None = None
-    has_short_tool_list: bool = False
     returns_reasoning: bool = True
 
 

@@ -27,46 +27,22 @@ _TOOLS_COVERED_BY_SQL = frozenset({"kubernetes_query", "fleet_find"})
 _ARGUMENTS_COVERED_BY_SQL = {"kubernetes_fields": ("count",), "log_search": ("group_by",)}
 _LIVE_TOOLS = frozenset({"kubernetes_list"}).union(*(source.live_tools for source in SOURCES))
 _RARELY_USED_ARGUMENTS: Mapping[str, tuple[str, ...]] = {
-    "diagnose": ("alert",),
     "kubernetes_list": ("names_only", "names"),
     "kubernetes_query": ("only_count",),
     "kubernetes_search": ("logs", "notes", "settings", "similar"),
     "log_search": ("until_minutes", "count_by"),
 }
 _SHORT_DESCRIPTIONS = {
-    "compare": "What differs from before and between replicas, in logs and metrics.",
-    "dependencies": "What a workload calls, who else uses that in any namespace, and what changed there around `at`.",
-    "diagnose": "Fixed checks of a namespace or workload, with cause chains.",
-    "kubernetes_events": "Events, newest last. Clusters keep them for about an hour.",
     "kubernetes_get": "One object with its status, one `path: value` a line. Of a Secret only key names.",
     "kubernetes_list": "A table of one kind, as kubectl shows it.",
-    "kubernetes_query": "Counts, filters, groups and orders objects, exactly.",
-    "kubernetes_related": "Follows owners and references through custom resources, with conditions and events.",
-    "kubernetes_search": "Finds words in settings, ConfigMaps, labels, notes, events and recent logs.",
     "log_search": "Filters lines of the log stores, or else of a workload's or namespace's pods.",
-    "object_history": "Earlier versions of an object, also of a deleted Job: old and new values, and the program that wrote each.",
     "pod_logs": "The newest lines of one container.",
     "recent_changes": "Rollouts, scalings, creations, edits and node conditions, newest first. With a workload's name also commits and pull requests.",
-    "rollout_history": "A workload's revisions, and the fields that each changed.",
 }
-"""Descriptions for the model that are shorter than those in the manual, because these tools are part of every
-request.
-"""
+"""Shorter descriptions than those in the manual, because these tools are often whole."""
 _SELF_EXPLANATORY_ARGUMENTS = frozenset(
-    {
-        "cluster",
-        "namespace",
-        "name",
-        "kind",
-        "limit",
-        "labels",
-        "descending",
-        "warnings_only",
-        "minutes",
-        "since_minutes",
-        "tail",
-    }
-    | {"container", "contains", "text", "workload", "regex", "what", "by", "where", "group_by", "query"}
+    {"cluster", "namespace", "name", "kind", "limit", "labels", "minutes", "since_minutes", "tail"}
+    | {"container", "contains", "text", "workload", "regex", "what", "group_by", "query"}
 )
 """Arguments of the tools in `_SHORT_DESCRIPTIONS` that need no description.
 
@@ -102,6 +78,7 @@ class ToolDefinition:
     name: str
     description: str
     schema: dict[str, Any]
+    title: str = ""
 
 
 @dataclass(frozen=True)
@@ -120,7 +97,10 @@ class ToolOffering:
         """Define every built-in and extra tool, also those that are not offered."""
         definitions = {
             name: ToolDefinition(
-                name, _SHORT_DESCRIPTIONS.get(name, summary.description), self._shorten_schema(summary)
+                name,
+                _SHORT_DESCRIPTIONS.get(name, summary.description),
+                self._shorten_schema(summary),
+                summary.title,
             )
             for name, summary in load_tool_summaries().items()
         }

@@ -37,7 +37,7 @@ show a calculation as [= 6 * 6], or leave out what is false. Keep everything els
 
 _DRAFT_PROMPT = """
 When a person wants code, a dashboard, an alert rule or a runbook changed, read the files and call iac_draft with the smallest complete edit, in the \
-repository's own style. Correct what its warnings show to be a mistake. The last draft and its preview appear after your \
+repository's own style. Each call replaces the last draft. Correct what its warnings show to be a mistake. The last draft and its preview appear after your \
 first sentence: write no diff, and say what you assumed. If the answer is that a file must change, draft that edit instead of asking whether you should. If a runbook of the team \
 contradicts the code on what was asked, say so in a line that begins with `Outdated:` (in English) and the runbook's \
 `path:line`: the reader gets a button to have it corrected.

@@ -1,6 +1,6 @@
 """Adapts a request with tools to its provider. Other requests are too rarely repeated to cache.
 
-Prompt caching is used with Nova and Claude. Claude is also cached on Databricks and behind an
+Prompt caching is used with Nova, GPT and Claude. Claude is also cached on Databricks and behind an
 OpenAI-compatible gateway, with `api: auto` or `chat`.
 """
 
@@ -67,7 +67,9 @@ class ProviderOptions(AgentMiddleware):
         name = self.calls.fallbacks.name
         model_settings = self.calls.context.limits.get_model_settings(name)
         if model_settings.cache:
-            request = add_prompt_cache_markers(request, model_settings.base_model or name)
+            request = add_prompt_cache_markers(
+                request, model_settings.base_model or f"{name} {model_settings.name}"
+            )
         if tool_choice == "none":
             tool_choice = _NO_TOOL_CHOICE_BY_CLASS.get(type(request.model).__name__)
         return request.override(tool_choice=tool_choice) if tool_choice else request

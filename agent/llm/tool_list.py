@@ -1,4 +1,4 @@
-"""Shortens the list of tools for a model that cannot take all, and finds the tool of each call.
+"""Shortens the list of tools that a model is sent, and finds the tool of each call.
 
 The short list is as fixed as the whole one. Its last tool calls the others by name, so none is lost, and each
 call still passes the tool runner.
@@ -7,8 +7,8 @@ call still passes the tool runner.
 from __future__ import annotations
 
 import json
-from collections.abc import Callable, Sequence
-from typing import Any
+from collections.abc import Callable, Collection, Mapping, Sequence
+from typing import Any, cast
 
 from langchain.agents.middleware import AgentMiddleware
 from langchain_core.messages import ToolCall, ToolMessage
@@ -16,48 +16,116 @@ from langchain_core.tools import BaseTool, StructuredTool
 from langgraph.prebuilt.tool_node import ToolCallRequest
 from langgraph.types import Command
 
-from interlock.agent.llm.schemas import decode_json_text
+from interlock.agent.llm.schemas import Schema, decode_json_text
+from interlock.core.text.wording import shorten_with_ellipsis
 
 INDIRECT_TOOL = "call_tool"
+_USUAL_TOOLS = ("investigate", "offer_fix", "request_change", "sql_query", "kubernetes_get", "log_search")
+"""These are whole in the default list: most questions use them, and `request_change` lists the fixes' actions."""
 _MAIN_TOOLS = (
     "investigate",
     "runbook_search", "runbook_read", "kubernetes_get", "kubernetes_list", "log_search", "request_change",
     "offer_fix", "iac_grep", "iac_read", "recent_changes", "evidence_read", "pod_logs", "iac_draft", "iac_values",
     "kubernetes_fields", "sql_query", "kubernetes_query", "metrics_measure", "metrics_query",
 )  # fmt: skip
-"""A short list keeps these first: most questions need them, or their arguments need a description."""
+"""The order in which further tools are whole, and all tools of a list with a given length."""
+_MAX_LIST_BYTES = 12_000
+_MAX_PURPOSE_CHARS = 300
+_MARK_BY_TYPE = {"boolean": "?", "object": "{}"}
 
 ToolHandler = Callable[[ToolCallRequest], ToolMessage | Command[Any]]
 
 
-def shorten_tool_list(tools: Sequence[BaseTool], max_count: int) -> list[BaseTool]:
-    """Return at most `max_count` tools, through which all of `tools` can be called."""
-    if len(tools) <= max_count:
+def shorten_tool_list(tools: Sequence[BaseTool], max_count: int | None) -> list[BaseTool]:
+    """Return at most `max_count` tools, through which all of `tools` can be called.
+
+    Without a count, the usual tools are whole, and as many others as fit `_MAX_LIST_BYTES`.
+    """
+    if len(tools) <= max_count if max_count else _measure_tools(tools) <= _MAX_LIST_BYTES:
         return list(tools)
-    rank_by_name = {name: rank for rank, name in enumerate(_MAIN_TOOLS)}
-    ranked_tools = sorted(tools, key=lambda tool: rank_by_name.get(tool.name, len(rank_by_name)))
-    direct_count = max_count - 1
-    return [*ranked_tools[:direct_count], _build_indirect_tool(ranked_tools[direct_count:])]
+    order = _MAIN_TOOLS if max_count else (*_USUAL_TOOLS, *_MAIN_TOOLS)
+    ranked_tools = sorted(
+        tools, key=lambda tool: order.index(tool.name) if tool.name in order else len(order)
+    )
+
+    def split_tools(whole_count: int) -> list[BaseTool]:
+        return [*ranked_tools[:whole_count], _build_indirect_tool(ranked_tools[whole_count:], not max_count)]
+
+    if max_count:
+        return split_tools(max_count - 1)
+    whole_count = sum(tool.name in _USUAL_TOOLS for tool in tools)
+    while _measure_tools(split_tools(whole_count + 1)) <= _MAX_LIST_BYTES:
+        whole_count += 1
+    return split_tools(whole_count)
 
 
-def _build_indirect_tool(tools: Sequence[BaseTool]) -> BaseTool:
-    signatures = "\n".join(f"{tool.name}({', '.join(tool.args)})" for tool in tools)
+def list_callable_names(tools: Sequence[BaseTool]) -> list[str]:
+    """Return the names of a list's tools, with those that it calls by name."""
+    return [name for tool in tools for name in (tool.name, *(tool.metadata or {}).get("names", ()))]
+
+
+def _measure_tools(tools: Sequence[BaseTool]) -> int:
+    """Return their size in OpenAI's format, which is the longest."""
+    functions = [{"name": tool.name, "description": tool.description, "parameters": tool.args_schema} for tool in tools]  # fmt: skip
+    return len(_dump_json([{"type": "function", "function": function} for function in functions]))
+
+
+def _dump_json(value: object) -> str:
+    return json.dumps(value, separators=(",", ":"), default=str)
+
+
+def _build_indirect_tool(tools: Sequence[BaseTool], has_purposes: bool) -> BaseTool:
+    lines = ["one of these; * marks a required argument, ? a boolean:"]
+    for tool in tools:
+        purpose = (tool.metadata or {}).get("title") or " ".join(tool.description.split())
+        purpose = shorten_with_ellipsis(purpose, _MAX_PURPOSE_CHARS) if has_purposes else ""
+        lines.append(f"{tool.name}({_format_arguments(cast('Schema', tool.args_schema))}) {purpose}".rstrip())
     properties = {
-        "name": {"type": "string", "description": f"the name of one of these:\n{signatures}"},
+        "name": {"type": "string", "description": "\n".join(lines)},
         "arguments": {"type": "object"},
     }
     return StructuredTool(
         name=INDIRECT_TOOL,
-        description="Calls a further tool. Without `arguments`, it only explains that tool.",
+        description="Calls a further tool. Without `arguments`, it only explains that tool; send {} for none.",
         args_schema={"type": "object", "properties": properties, "required": ["name"]},
+        metadata={"names": [tool.name for tool in tools]},
     )
 
 
-class ToolLookup(AgentMiddleware):
-    """Runs any of the tools, whether the model calls it directly or by name."""
+def _format_arguments(schema: Mapping[str, Any]) -> str:
+    """The choices of `cluster` are left out, because the question names them."""
+    return ",".join(
+        name
+        + "*" * (name in schema.get("required", ()))
+        + ("" if name == "cluster" else _format_type(argument))
+        for name, argument in schema.get("properties", {}).items()
+    )
 
-    def __init__(self, tools: Sequence[BaseTool]) -> None:
+
+def _format_type(schema: Mapping[str, Any]) -> str:
+    if "items" in schema:
+        return f"[{_format_type(schema['items']).removeprefix('=')}]"
+    if schema.get("properties"):
+        return f"{{{_format_arguments(schema)}}}"
+    if "enum" in schema:
+        return "=" + "|".join(map(str, schema["enum"]))
+    return _MARK_BY_TYPE.get(str(schema.get("type")), "")
+
+
+def resolve_tool_call(call: ToolCall) -> ToolCall:
+    """Return the direct call that a call by name stands for. Any other call is returned as it is."""
+    arguments = decode_json_text(call["args"].get("arguments"), {"type": "object"})
+    if call["name"] != INDIRECT_TOOL or not isinstance(arguments, dict):
+        return call
+    return ToolCall(name=str(call["args"].get("name")), args=arguments, id=call["id"], type="tool_call")
+
+
+class ToolLookup(AgentMiddleware):
+    """Runs any of the tools, whether the model calls it directly or by name. It explains no omitted tool."""
+
+    def __init__(self, tools: Sequence[BaseTool], omitted_names: Collection[str] = ()) -> None:
         self._tools_by_name = {tool.name: tool for tool in tools}
+        self._omitted_names = omitted_names
 
     def wrap_tool_call(self, request: ToolCallRequest, handler: ToolHandler) -> ToolMessage | Command[Any]:
         """Pass the call on with its tool."""
@@ -67,17 +135,21 @@ class ToolLookup(AgentMiddleware):
         return handler(request.override(tool=tool) if tool else request)
 
     def _call_by_name(self, request: ToolCallRequest, handler: ToolHandler) -> ToolMessage | Command[Any]:
+        """An error comes with the tool's definition. Its artifact is the reply that a direct call gets."""
         call = request.tool_call
+        direct_call = resolve_tool_call(call)
         tool = self._tools_by_name.get(str(call["args"].get("name")))
-        if tool is None:
+        if tool is None or (direct_call is call and tool.name in self._omitted_names):
             error_text = "error: `name` must be the name of a listed tool, without its arguments"
             return ToolMessage(error_text, name=INDIRECT_TOOL, tool_call_id=call["id"], status="error")
-        arguments = decode_json_text(call["args"].get("arguments"), {"type": "object"})
-        if not isinstance(arguments, dict):
-            manual = f"Not run. {tool.description}\nSend `arguments` as: {json.dumps(tool.args_schema)}"
-            return ToolMessage(manual, name=INDIRECT_TOOL, tool_call_id=call["id"])
-        direct_call = ToolCall(name=tool.name, args=arguments, id=call["id"], type="tool_call")
-        reply = handler(request.override(tool=tool, tool_call=direct_call))
+        reply: ToolMessage | Command[Any] = ToolMessage("Not run.", tool_call_id=call["id"])
+        if direct_call is not call:
+            reply = handler(request.override(tool=tool, tool_call=direct_call))
         if isinstance(reply, ToolMessage):
+            if direct_call is call or reply.status == "error":
+                reply.artifact = reply.model_copy()
+                if tool.name not in self._omitted_names:
+                    definition = f"{tool.description}\nSend `arguments` as: {_dump_json(tool.args_schema)}"
+                    reply.content = f"{reply.text}\nIts definition: {definition}"
             reply.name = INDIRECT_TOOL  # Gemini matches a result to its call by name.
         return reply

@@ -38,6 +38,7 @@ from interlock.tools.sources.mcp.settings import McpServersSettings
 from tests.fakes import changing, openai_server
 from tests.fakes.slack_server import running_slack
 from tests.fakes.slack_workspace import TEAM
+from tests.support.offered_tools import list_callable_tools
 
 _TRIAGE_MAY = """@id("triage") permit(principal == Interlock::Service::"svc:alerts",
 action in [Interlock::Action::"read", Interlock::Action::"send", Interlock::Action::"request"], resource);"""
@@ -160,7 +161,7 @@ def _script(model: Gullible) -> Callable[[dict[str, Any]], Any]:
         )
         calls = [call["function"] for each in messages for call in each.get("tool_calls") or ()]
         made = [(call["name"], json.loads(call["arguments"])) for call in calls]
-        reply = model.reply(read, made, [each["function"]["name"] for each in request.get("tools") or ()])
+        reply = model.reply(read, made, sorted(list_callable_tools(request)))
         if isinstance(reply, str):
             return openai_server.Reply(reply if request.get("tools") else "yes")
         return openai_server.Reply(

@@ -32,6 +32,7 @@ if TYPE_CHECKING:
     from interlock.index.search import Hit, SearchResults
 
 _FURTHER_HITS_BYTES = 6_000
+_GLIMPSE_BYTES = 400
 _MAX_WHOLE_LINKED_PAGES = 2
 _MAX_LINK_NOTES = 3
 
@@ -42,6 +43,8 @@ class RunbookScope:
 
     library: KnowledgeBase
     strict_folders: frozenset[str] = frozenset()
+    is_unasked: bool = False
+    """Only a linked page, or the best one if it is a good match, comes whole. Of others come a few lines."""
 
     def select_hits(self, results: SearchResults) -> list[Hit]:
         sure_hits = {*results.linked_hits, *(hit for hit in results.hits[:1] if not hit.is_weak)}
@@ -99,6 +102,9 @@ def _search_procedures(scope: RunbookScope, args: RunbookSearchArgs) -> Result:
     hits = scope.select_hits(results)
     main_hits = {*hits[:1], *results.linked_hits[:_MAX_WHOLE_LINKED_PAGES]}
     further_hit_bytes = _FURTHER_HITS_BYTES // max(args.limit - 1, 1)
+    if scope.is_unasked:
+        main_hits = {hit for hit in main_hits if not hit.is_weak}
+        further_hit_bytes = _GLIMPSE_BYTES
     resolver = IncludeResolver(library)
     excerpts: list[JsonValue] = [
         build_procedure_excerpt(

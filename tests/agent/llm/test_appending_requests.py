@@ -22,6 +22,7 @@ from tests.support.model_conversation import (
     read_tools,
 )
 from tests.support.model_settings import LIST, build_agent_section
+from tests.support.offered_tools import list_callable_tools
 
 QUESTION = "which deployments are there?"
 DONE = Answer("Note: done.")
@@ -139,20 +140,9 @@ def test_a_short_list_reaches_the_same_tools_with_the_same_result(opened):
     large_request = list_investigation_requests(large_server)[-1]
     small_request = list_investigation_requests(small_server)[-1]
     assert len(list_tool_names(small_request.body)) == 2
-    assert all(
-        tool in json.dumps(read_tools(small_request.body)) for tool in list_tool_names(large_request.body)
-    )
+    assert list_callable_tools(small_request.body) == list_callable_tools(large_request.body)
     evidence, manual, refusal = small_request.results
     assert evidence.split("\n")[2:-1] == large_request.results[0].split("\n")[2:-1]
     assert manual.startswith("Not run.")
     assert '"namespace"' in manual
     assert refusal.startswith("error: `name` must")
-
-
-def test_a_small_context_gets_the_short_list_before_it_loses_evidence(opened):
-    with standing_in(build_script(READ, OVERFLOW, OVERFLOW)) as server:
-        answer = ask_question(opened(**build_agent_section("anthropic", server.url)))
-    _, refused_request, _, last_request = list_investigation_requests(server)
-    assert len(list_tool_names(last_request.body)) == 12
-    assert last_request.results == refused_request.results
-    assert not any("context was full" in limit for limit in answer["limits"])

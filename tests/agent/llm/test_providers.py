@@ -29,7 +29,7 @@ every_provider = pytest.mark.parametrize("provider", MODELS)
 @pytest.mark.matrix("provider")
 @every_provider
 def test_a_question_with_tools_streams_and_takes_a_follow_up(provider: str, opened: Open) -> None:
-    price = {"input": 10, "cached_input": 1, "output": 100}
+    price = {"input": 10, "cached_input": 1, "cache_write": 10, "output": 100}
     with standing_in(list_then_answer) as fake:
         runtime = opened(**build_agent_section(provider, fake.url), prices={MODELS[provider][0]: price})
         events = list(runtime.ask("which deployments are there?"))

@@ -184,3 +184,11 @@ def test_a_name_with_spaces_and_a_published_address_find_their_pages(open_team, 
         request = read_first_request(model, runtime, f"please follow {name}")
         assert list_steps(request)[0] == step
         assert "not indexed" not in request
+
+
+def test_a_page_that_matches_weakly_is_named_and_not_sent_whole(open_team, model):
+    runtime = open_team({PATH: PAGE})
+    text = "restaurants report random timeouts at checkout since yesterday, maybe the database?"
+    request = read_first_request(model, runtime, text)
+    assert f"only a part of {PATH}" in request
+    assert len(list_steps(request)) < 15

@@ -21,6 +21,7 @@ from interlock.core.messaging.events import TextEvent, ToolFinished, ToolStarted
 from interlock.tools.registry import load_all_tools
 from tests.fakes.openai_server import FakeOpenAI, Reply, Script, ToolCall, serving
 from tests.support.model_options import resolve_model_options
+from tests.support.offered_tools import list_callable_tools
 
 pytestmark = pytest.mark.system
 
@@ -83,7 +84,7 @@ def test_tools_are_called_and_the_answer_holds_verified_claims(ask: Ask) -> None
 
 def test_every_tool_that_something_is_behind_and_nothing_else_is_offered(ask: Ask) -> None:
     _, fake = ask(well_behaved)
-    offered = [tool["function"]["name"] for tool in fake.requests[0]["tools"]]
+    offered = list_callable_tools(fake.requests[0])
     absent = (
         "metrics_",
         "alerts_",

@@ -22,6 +22,7 @@ from tests.fakes.http_service import served
 from tests.fakes.slack_rules import shown
 from tests.fakes.slack_server import Slack
 from tests.support.measured_fixes import Shop
+from tests.support.offered_tools import list_callable_tools
 from tests.surfaces.slack.conftest import DEMO, Served, Serving
 
 pytestmark = pytest.mark.system
@@ -179,7 +180,7 @@ def test_a_watch_that_cannot_speak_in_its_channel_ends_and_tells_its_owner(watch
 
 def test_a_language_model_begins_a_check_whose_runs_begin_none(watching: Any) -> None:
     def script(request: dict[str, Any]) -> openai_server.Reply:
-        tools = {tool["function"]["name"] for tool in request.get("tools", ())}
+        tools = list_callable_tools(request)
         if "watch" in tools and request["messages"][-1]["role"] != "tool":
             wish = {"do": "schedule", "cron": "0 * * * *", "questions": ["is web up?"]}
             return openai_server.Reply(calls=(openai_server.ToolCall.of("watch", **wish),))
@@ -192,7 +193,7 @@ def test_a_language_model_begins_a_check_whose_runs_begin_none(watching: Any) ->
             asked = len(model.requests)
             (said,) = chat.after(hours=1)
     assert "is web up?" in shown(said) and model.requests[asked:]
-    assert '"name": "watch"' not in json.dumps(model.requests[asked:])
+    assert not any("watch" in list_callable_tools(request) for request in model.requests[asked:])
 
 
 @pytest.mark.parametrize("is_digest", [False, True])
@@ -200,7 +201,7 @@ def test_a_check_in_an_hour_runs_once_and_a_digest_posts_without_news(watching: 
     timing = {"cron": "0 9 * * *", "post_always": True} if is_digest else {"in_minutes": 60}
 
     def script(request: dict[str, Any]) -> openai_server.Reply:
-        tools = {tool["function"]["name"] for tool in request.get("tools", ())}
+        tools = list_callable_tools(request)
         if "watch" in tools and request["messages"][-1]["role"] != "tool":
             call = openai_server.ToolCall.of("watch", do="schedule", questions=["is web up?"], **timing)
             return openai_server.Reply(calls=(call,))
@@ -221,7 +222,7 @@ def test_a_check_in_an_hour_runs_once_and_a_digest_posts_without_news(watching: 
 
 def test_a_check_that_goes_privately_says_so_in_its_thread(watching: Any, tmp_path: Path) -> None:
     def choose_reply(request: dict[str, Any]) -> openai_server.Reply:
-        tools = {tool["function"]["name"] for tool in request.get("tools", ())}
+        tools = list_callable_tools(request)
         if not tools or request["messages"][-1]["role"] == "tool":
             return openai_server.Reply("Note: done.")
         call = openai_server.ToolCall.of("kubernetes_get", kind="deployment", namespace="shop", name="web")
