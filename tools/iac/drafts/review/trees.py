@@ -3,8 +3,9 @@
 from __future__ import annotations
 
 import os
+import re
 from collections.abc import Iterator
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from posixpath import dirname, join, normpath
 
 from interlock.core.errors import BadInput
@@ -31,6 +32,7 @@ from interlock.tools.iac.rendering.outside_inputs import describe_outside_inputs
 MAX_CHANGED_FILES = 1_000
 _MAX_TREE_BYTES = 200_000_000
 _LINK_MODE = "120000"
+_IDENT_PATTERN = re.compile(rb"\$Id(?:: ?[^$\s]{0,64} ?)?\$")
 
 
 @dataclass(frozen=True, repr=False)
@@ -52,6 +54,7 @@ class _Tree:
     links: dict[str, str]
     unread: dict[str, TreeEntry | None]
     submodules: tuple[MissingPath, ...]
+    blobs: dict[str, str] = field(default_factory=dict)
 
 
 def read_changed_trees(repository: DraftRepository, git: Repository, commits: CommitRange) -> ChangedTrees:
@@ -136,6 +139,7 @@ def _read_commit(
             tree.links[path] = os.fsdecode(contents[entry.blob])
         else:
             tree.files[path] = contents[entry.blob]
+            tree.blobs[path] = entry.blob
     return tree
 
 
@@ -156,7 +160,9 @@ def _read_work_tree(repository: DraftRepository, git: Repository, committed: _Tr
             elif file.is_file() and file.stat().st_size > MAX_FILE_BYTES:
                 tree.unread[path] = None
             elif file.is_file():
-                tree.files[path] = _undo_line_conversion(file.read_bytes(), committed.files.get(path, b""))
+                tree.files[path] = _undo_checkout_conversion(
+                    file.read_bytes(), committed.files.get(path, b""), committed.blobs.get(path, "")
+                )
         except (OSError, RuntimeError):
             tree.unread[path] = None
     return tree
@@ -177,9 +183,11 @@ def _iter_hidden_files(
                 yield path
 
 
-def _undo_line_conversion(content: bytes, committed_content: bytes) -> bytes:
-    """Git can check a file out with CRLF, which is no change."""
-    return committed_content if content.replace(b"\r\n", b"\n") == committed_content else content
+def _undo_checkout_conversion(content: bytes, committed_content: bytes, blob: str) -> bytes:
+    """Git can check a file out with CRLF, and with the id of its blob in `$Id$`. Neither is a change."""
+    marked_content = _IDENT_PATTERN.sub(f"$Id: {blob} $".encode(), committed_content)
+    forms = (committed_content, marked_content)
+    return committed_content if content in forms or content.replace(b"\r\n", b"\n") in forms else content
 
 
 def _follow_links(tree: _Tree) -> Files:
