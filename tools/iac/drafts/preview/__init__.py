@@ -35,8 +35,15 @@ from interlock.tools.iac.drafts.preview.secret_fields import find_secret_fields
 from interlock.tools.iac.drafts.preview.submodules import FetchedSubmodules
 from interlock.tools.iac.drafts.preview.targets import TERRAFORM_DEPLOYERS, ChangedTree, TargetPair
 from interlock.tools.iac.drafts.preview.terraform import TerraformChecker
+from interlock.tools.iac.drafts.preview.terraform_pruning import complete_unit, is_pruned, prune_pair
 from interlock.tools.iac.drafts.preview.terraform_releases import list_release_pairs
-from interlock.tools.iac.drafts.preview.units import UnitComparison, compare_unit, drop_self_deployed_twins
+from interlock.tools.iac.drafts.preview.units import (
+    LATE_NOTE,
+    UnitComparison,
+    build_late_unit,
+    compare_unit,
+    drop_self_deployed_twins,
+)
 from interlock.tools.iac.drafts.preview.warnings import (
     iter_address_warnings,
     iter_environment_warnings,
@@ -46,7 +53,7 @@ from interlock.tools.iac.drafts.preview.warnings import (
     iter_possible_syntax_faults,
     needs_no_rendering,
 )
-from interlock.tools.iac.rendering.basis.model import Certainty, Evaluation
+from interlock.tools.iac.rendering.basis.model import Certainty
 from interlock.tools.iac.rendering.basis.setup import DEFAULT_SETUP, EvaluationSetup, use_setup
 from interlock.tools.iac.rendering.basis.text_results import share_text_results
 from interlock.tools.iac.rendering.evaluator import Evaluator
@@ -55,6 +62,7 @@ from interlock.tools.iac.rendering.kubernetes.helmfile_templates import collect_
 from interlock.tools.iac.rendering.kubernetes.kustomize import Overlay
 from interlock.tools.iac.rendering.kubernetes.secret_files import iter_secret_source_paths
 from interlock.tools.iac.rendering.terraform.named_files import is_path_spelled
+from interlock.tools.iac.rendering.terraform.roots import TerraformRoot
 from interlock.tools.iac.terraform.loaded_workspace import Permit
 from interlock.tools.iac.terraform.settings import TerraformSettings
 from interlock.tools.iac.terraform.workspaces import Workspaces
@@ -69,7 +77,6 @@ _MAX_REVIEW_DIFFERENCES = 200
 _BATCH_PAIRS = 12
 _RENDERING_THREADS = 3
 """Two programs run at a time, while the third thread prepares or reads."""
-_LATE_NOTE = "the time limit was reached"
 _SECRET_FILE_NOTE = "its lines are left out, because a Secret is made from it"  # noqa: S105 - a message
 
 
@@ -93,7 +100,8 @@ class TreeComparison:
     ) -> None:
         """`new_texts` are the changed files for an evaluator that redacts them itself.
 
-        `old_submodules` have the pins before the change, if it can move them. Only a review tells guesses apart.
+        `old_submodules` have the pins before the change, if it can move them. Only a review tells guesses apart,
+        and skips the Terraform modules that the change cannot reach.
         """
         self._submodules = FetchedSubmodules(base, old_submodules, redact)
         base = self._submodules.base
@@ -115,6 +123,8 @@ class TreeComparison:
         }
         self._target_units: list[UnitComparison] = []
         pairs = list(self._tree.pairs)
+        if is_review:
+            pairs = [prune_pair(self._tree, pair) if self._has_time() else pair for pair in pairs]
         finder = DeployedPairFinder(self._tree, self._deadline)
         batch_end = 1  # the first pair redacts and fetches what the others share
         for number, pair in enumerate(pairs, 1):
@@ -130,12 +140,14 @@ class TreeComparison:
                 and self._tree.head.is_evaluated(pair.after)
             )
             if not is_evaluated and not self._has_time():
-                self._target_units.append(UnitComparison(pair, Evaluation(), Evaluation(), gap=_LATE_NOTE))
+                self._target_units.append(build_late_unit(pair))
                 continue
             own_paths = pair.changed_paths & pair.target.paths.union(pair.before.paths if pair.before else ())
             code = [difference for path in sorted(own_paths) for difference in code_differences.get(path, ())]
             deployed = finder.follow_pair(pair)
             unit = compare_unit(self._tree, pair, code, deployed.subjects)
+            if is_pruned(pair):
+                unit = complete_unit(self._tree, unit, code) if self._has_time() else build_late_unit(pair)
             self._target_units.append(unit)
             child_pairs = (*deployed.pairs, *list_release_pairs(self._tree, unit))
             pairs += [replace(child, certainty=pair.certainty) for child in child_pairs]
@@ -266,7 +278,7 @@ class TreeComparison:
         failed_parents = list(self._tree.iter_failed_parents())
         gaps = list(iter_gaps(files, self._target_units, failed_parents, is_review=accepts_inert_edits))
         if not self.is_listing_complete:
-            gaps.insert(0, f"other environments may change too: {_LATE_NOTE}")
+            gaps.insert(0, f"other environments may change too: {LATE_NOTE}")
         gaps += [f"{file.path}: {_SECRET_FILE_NOTE}" for file in self.changes if file.path in secret_paths]
         read_paths = collect_template_reads(self.new_files, self._tree.changed_paths)
         gaps += [f"{path}: a Helmfile template reads it with readFile" for path in sorted(read_paths)]
@@ -326,7 +338,7 @@ class TreeComparison:
         )
 
     def _render_pairs(self, pairs: Sequence[TargetPair]) -> None:
-        """Evaluate charts and overlays side by side, because most of their time passes in other programs."""
+        """Evaluate charts, overlays and roots side by side, because most of their time passes in other programs."""
 
         def render_pair(pair: TargetPair) -> None:
             if not self._has_time():
@@ -336,9 +348,11 @@ class TreeComparison:
             if pair.after:
                 self._tree.head.evaluate_target(pair.after)
 
-        kubernetes_pairs = [pair for pair in pairs if isinstance(pair.target, HelmRelease | Overlay)]
-        if len(kubernetes_pairs) > 1:
-            map_in_threads(render_pair, kubernetes_pairs, _RENDERING_THREADS)
+        slow_pairs = [
+            pair for pair in pairs if isinstance(pair.target, HelmRelease | Overlay | TerraformRoot)
+        ]
+        if len(slow_pairs) > 1:
+            map_in_threads(render_pair, slow_pairs, _RENDERING_THREADS)
 
     def _has_time(self) -> bool:
         return time.monotonic() < self._deadline

@@ -15,6 +15,7 @@ from dataclasses import dataclass
 
 from interlock.core.assessment.data_stores import classify_data_stored_by_type
 from interlock.core.drafts.preview import Difference
+from interlock.core.hcl.blocks import Block
 from interlock.tools.iac.drafts.preview.differences import (
     get_block_address,
     is_input,
@@ -99,6 +100,22 @@ def find_secret_fields(unit: UnitComparison) -> SecretFields:
     )
 
 
+def can_define_secret(address: str, block: Block | None) -> bool:
+    """Return whether `find_secret_fields` may find a secret in a Terraform variable, local or block."""
+    keys = [*block.attributes, *(child.name or child.kind for child in block.blocks)] if block else []
+    if address.startswith("output."):
+        return False
+    if any("sensitive" in key or key in ("ephemeral", "manifest", "yaml_body") for key in (address, *keys)):
+        return True
+    resource = _RESOURCE_PATTERN.fullmatch(address)
+    return resource is not None and (resource[1] == "aws_ssm_parameter" or _is_secret_type(resource[1]))
+
+
+def _is_secret_type(resource_type: str) -> bool:
+    description = f"{resource_type} {classify_data_stored_by_type(resource_type)}"
+    return any(word in description for word in _SECRET_WORDS)
+
+
 def _iter_holders(evaluation: Evaluation) -> Iterator[str]:
     yield from (subject for subject, manifest in evaluation.manifests.items() if manifest.kind == "Secret")
     values = {(setting.subject, setting.key): setting.value for setting in evaluation.settings}
@@ -106,12 +123,11 @@ def _iter_holders(evaluation: Evaluation) -> Iterator[str]:
         resource = _RESOURCE_PATTERN.fullmatch(get_block_address(subject))
         if not resource:
             continue
-        description = f"{resource[1]} {classify_data_stored_by_type(resource[1])}"
         if resource[1] == "aws_ssm_parameter":
             if values.get((subject, "type")) not in ("String", "StringList"):
                 yield subject
         elif (
-            any(word in description for word in _SECRET_WORDS)
+            _is_secret_type(resource[1])
             or values.get((subject, "manifest.kind")) == "Secret"
             or "Secret" in str(values.get((subject, "yaml_body"))).replace('"', " ").split()
         ):

@@ -26,12 +26,13 @@ from interlock.tools.iac.drafts.preview.differences import get_block_address
 from interlock.tools.iac.drafts.preview.inert_files import TERRAFORM_LOCK_NAME
 from interlock.tools.iac.drafts.preview.targets import TERRAFORM_DEPLOYERS, ChangedTree
 from interlock.tools.iac.drafts.preview.terraform_agreement import RenderedChange
+from interlock.tools.iac.drafts.preview.terraform_pruning import is_pruned, widen_pair, widen_unit
 from interlock.tools.iac.drafts.preview.terraform_runs import ChangedWorkspace, ChangeRunner, get_run_folder
 from interlock.tools.iac.drafts.preview.terraform_states import (
     StateOutcome,
     merge_state_outcomes,
 )
-from interlock.tools.iac.drafts.preview.units import UnitComparison, compare_unit
+from interlock.tools.iac.drafts.preview.units import UnitComparison, build_late_unit, compare_unit
 from interlock.tools.iac.rendering.basis.environments import DEFAULT_ENVIRONMENT, SHARED_NAMES
 from interlock.tools.iac.rendering.basis.model import Evaluation, Target
 from interlock.tools.iac.rendering.terraform.module import ModuleEvaluation
@@ -74,7 +75,7 @@ class TerraformChecker:
 
     def check_unit(self, unit: UnitComparison) -> TerraformCheck:
         """Check the states that have the unit's variable files, and close the gaps that their plans answer."""
-        if self.is_code_only and unit.pair.after and _needs_downloads(unit.after):
+        if self.is_code_only and unit.pair.after and self._needs_downloads(unit):
             return TerraformCheck(notes=("not validated: it needs providers or modules",))
         target = unit.pair.before or unit.pair.target
         places = self._list_root_states(unit)
@@ -241,7 +242,15 @@ class TerraformChecker:
             return unit
         before = replace_variable_files(unit.pair.before, self.tree.base.files)
         after = replace_variable_files(unit.pair.after, self.tree.head.files)
-        return compare_unit(self.tree, replace(unit.pair, before=before, after=after), ())
+        return compare_unit(self.tree, widen_pair(replace(unit.pair, before=before, after=after)), ())
+
+    def _needs_downloads(self, unit: UnitComparison) -> bool:
+        return _has_downloads(unit.after) or _has_downloads(self._widen_unit(unit).after)
+
+    def _widen_unit(self, unit: UnitComparison) -> UnitComparison:
+        return (
+            build_late_unit(unit.pair) if is_pruned(unit.pair) and not self.has_time() else widen_unit(unit)
+        )
 
     def _check_states(
         self, unit: UnitComparison, outcomes: Sequence[StateOutcome], rendering: UnitComparison
@@ -252,6 +261,9 @@ class TerraformChecker:
         """
         validation = None
         target = unit.pair.after
+        if outcomes:  # a plan has every module
+            unit = self._widen_unit(unit)
+            rendering = self._widen_unit(rendering)
         for outcome in outcomes:
             change = RenderedChange(
                 rendering.before,
@@ -400,7 +412,7 @@ def _resolve_variable_files(place: StatePlace, target: Target) -> set[str]:
     return {join_repository_path(get_run_folder(target), path) for path in place.var_files}
 
 
-def _needs_downloads(evaluation: Evaluation) -> bool:
+def _has_downloads(evaluation: Evaluation) -> bool:
     """Return whether the code has a remote module, or a resource that is not built into Terraform."""
     if isinstance(evaluation, ModuleEvaluation) and evaluation.remote_calls:
         return True

@@ -15,6 +15,7 @@ from interlock.tools.iac.drafts.preview.comments import changes_only_prose
 from interlock.tools.iac.drafts.preview.differences import (
     compare_evaluations,
     is_input,
+    remove_indexes,
     select_unevaluated_code,
 )
 from interlock.tools.iac.drafts.preview.release_branches import compare_branches
@@ -61,6 +62,7 @@ from interlock.tools.iac.rendering.terraform.named_files import is_path_spelled,
 from interlock.tools.iac.rendering.terraform.roots import TerraformRoot
 from interlock.tools.sources.upstream.packages import GitRequest
 
+LATE_NOTE = "the time limit was reached"
 _NO_MODULE_NOTE = "could not be computed: its Terragrunt source names no module in this repository"
 _HIDDEN_FILE_GAP = "a changed file may be read into a value that is unknown before a plan"
 
@@ -111,6 +113,10 @@ class UnitComparison:
     @property
     def label(self) -> str:
         return f"{self.pair.target.unit} in {self.pair.target.environment}"
+
+
+def build_late_unit(pair: TargetPair) -> UnitComparison:
+    return UnitComparison(pair, Evaluation(), Evaluation(), gap=LATE_NOTE)
 
 
 def compare_unit(
@@ -438,15 +444,19 @@ def _select_terraform_differences(unit: UnitComparison, code_differences: Sequen
         if (difference.subject, difference.key) not in code_fields
     ]
     arguments = [difference for difference in values if not is_input(difference.subject)]
-    shared_names = _list_input_names(unit.before) & _list_input_names(unit.after)
+    shared_inputs = _collect_inputs(unit.before) & _collect_inputs(unit.after)
     # A new local shows nowhere else if an unknown expression uses it, unless its own code is shown.
     used_names = {name for entry in code for name in re.findall(r"\blocal\.([\w-]+)", entry.after or "")}
-    shared_names |= used_names - {key for subject, key in code_fields if subject == "local"}
+    used_names -= {key for subject, key in code_fields if subject == "local"}
     inputs = [
         difference
         for difference in values
         if is_input(difference.subject)
-        and (unit.pair.target.folder is None or get_top_key(difference.key) in shared_names)
+        and (
+            unit.pair.target.folder is None
+            or get_top_key(difference.key) in used_names
+            or _name_input(difference.subject, difference.key) in shared_inputs
+        )
     ]
     unit.differences = arguments + code + inputs
 
@@ -466,8 +476,13 @@ def get_top_key(key: str) -> str:
     return re.split(r"[.\[ ]", key)[0]
 
 
-def _list_input_names(evaluation: Evaluation) -> set[str]:
-    return {get_top_key(setting.key) for setting in evaluation.settings if is_input(setting.subject)}
+def _collect_inputs(evaluation: Evaluation) -> set[tuple[str, str]]:
+    return {_name_input(entry.subject, entry.key) for entry in evaluation.settings if is_input(entry.subject)}
+
+
+def _name_input(subject: str, key: str) -> tuple[str, str]:
+    """Return the module and the name of a variable or local."""
+    return remove_indexes(subject).rpartition(".")[0], get_top_key(key)
 
 
 def _select_helm_differences(unit: UnitComparison, files: Files) -> None:

@@ -103,6 +103,8 @@ def _weigh_deletion(finding: ChangeFinding, actions: Mapping[str, str]) -> Chang
 def list_unread_modules(evaluation: Evaluation) -> list[str]:
     """Return the module calls of which only the arguments are known."""
     subjects = {setting.subject for setting in evaluation.settings}
+    if isinstance(evaluation, ModuleEvaluation):
+        subjects |= evaluation.unreached_prefixes
     calls = [
         setting.subject
         for setting in evaluation.settings

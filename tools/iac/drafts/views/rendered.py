@@ -7,14 +7,18 @@ from __future__ import annotations
 
 import json
 import sys
+import time
 from collections.abc import Iterator
 from typing import Any
 
 import yaml
 from pydantic import JsonValue
 
+from interlock.tools.iac.drafts.preview import MAX_SECONDS
 from interlock.tools.iac.drafts.preview.hidden_fields import HIDDEN_VALUE
 from interlock.tools.iac.drafts.preview.secret_fields import SecretFields, find_secret_fields
+from interlock.tools.iac.drafts.preview.terraform_pruning import is_pruned, widen_unit
+from interlock.tools.iac.drafts.preview.units import LATE_NOTE
 from interlock.tools.iac.drafts.review.loaded_changes import LoadedChange
 from interlock.tools.iac.drafts.review.sensitive_values import SensitiveValues
 from interlock.tools.iac.drafts.views.files import SIDES, FilePair, build_plain_path, collect_secret_paths
@@ -39,7 +43,12 @@ def build_rendered_view(change: LoadedChange) -> View:
     view = View(gaps=scope.gaps)
     secret_paths = collect_secret_paths(change.trees.before, change.trees.after)
     folders: set[str] = set()
-    for unit in scope.units:
+    deadline = time.monotonic() + MAX_SECONDS
+    for reviewed_unit in scope.units:
+        if is_pruned(reviewed_unit.pair) and time.monotonic() >= deadline:
+            view.gaps.append(f"{reviewed_unit.label}: {LATE_NOTE}")
+            continue
+        unit = widen_unit(reviewed_unit)
         target = unit.pair.target
         if target.deployer == "manifests" and not secret_paths.isdisjoint(target.paths):
             view.gaps.append(f"{unit.label}: a Secret is made from its files")

@@ -132,9 +132,17 @@ def run_on_files(
     cache = _RESULT_CACHE.get()
     if cache is None:
         return _run_job(job, error_marker).decode(errors="replace")
-    return cache.read_or_compute(list(job.iter_cache_key()), lambda: _run_job(job, error_marker)).decode(
-        errors="replace"
-    )
+    key = list(job.iter_cache_key())
+    refusal_key = [b"refusal", error_marker.encode(), *key]
+    if refusal := cache.read_result(refusal_key):
+        raise ProgramFailed(job.programs[0].name, refusal.decode())
+    try:
+        return cache.read_or_compute(key, lambda: _run_job(job, error_marker)).decode(errors="replace")
+    except ProgramFailed as error:
+        # A failure that names no line of the input may be one of this machine, and pass.
+        if error_marker and any(f" on {path} line " in error.stderr for path in files):
+            cache.write_result(refusal_key, error.stderr.encode())
+        raise
 
 
 @contextmanager

@@ -49,6 +49,7 @@ from interlock.tools.sources.upstream.packages import ModuleRequest, Package
 
 _MAX_MODULE_INSTANCES = 40
 _REFERENCE_PATTERN = re.compile(r"\b(?:var|local)(?:\.[\w-]+)+")
+_INSTANCE_KEY_PATTERN = re.compile(r'\[(?:"(?:[^"\\]|\\.)*+"|\d++|\*)\]')
 _NAMESPACE_REFERENCE_PATTERN = re.compile(
     r"(kubernetes_namespace\w{0,3}\.[\w-]+)\.(?:id|metadata\S{1,4}name)"
 )
@@ -96,6 +97,8 @@ class ModuleEvaluation(Evaluation):
     used_outputs: frozenset[str] = frozenset()
     skipped_prefixes: tuple[str, ...] = ()
     """The local module calls that could not be evaluated."""
+    unreached_prefixes: frozenset[str] = frozenset()
+    """The local module calls that the caller chose to skip."""
     has_masked_values: bool = False
     """Whether a value that the code gives is unknown only because it is marked as sensitive."""
     has_unread_inputs: bool = False
@@ -111,6 +114,8 @@ class _Run:
     root_folder: str
     runs_in_folder: bool
     fetched_paths: Container[str]
+    skipped_calls: Container[str]
+    unreached_prefixes: set[str] = field(default_factory=set)
     used_outputs: set[str] = field(default_factory=set)
     origins: dict[str, dict[str, Origin]] = field(default_factory=dict)
     chart_calls: dict[str, ChartCall] = field(default_factory=dict)
@@ -136,15 +141,22 @@ def evaluate_root_module(
     has_text_inputs: bool = False,
     runs_in_folder: bool = False,
     is_fetched: bool = False,
+    skipped_calls: Container[str] = (),
 ) -> ModuleEvaluation:
     """Evaluate a module with `inputs`, of which a later one overrides an earlier one.
 
     `prefix` starts all addresses. `has_text_inputs` says that the inputs may travel as `TF_VAR_` text.
     `runs_in_folder` says that relative paths start at `folder`. `is_fetched` says that the files are a package's.
+    Of `skipped_calls`, which are addresses without instance keys, only the arguments are evaluated.
     """
     fetched_paths = files if is_fetched else ()
     run = _Run(
-        files, has_text_inputs, root_folder=folder, runs_in_folder=runs_in_folder, fetched_paths=fetched_paths
+        files,
+        has_text_inputs,
+        root_folder=folder,
+        runs_in_folder=runs_in_folder,
+        fetched_paths=fetched_paths,
+        skipped_calls=skipped_calls,
     )
     code = read_module_code(folder, {**_select_code_files(files, folder), **generated_files}, fetched_paths)
     settings = _ModuleInstance(run, code, inputs, prefix, provider_scope=prefix).compute_settings()
@@ -167,6 +179,7 @@ def evaluate_root_module(
         ignored_paths=run.ignored_paths,
         used_outputs=frozenset(run.used_outputs),
         skipped_prefixes=tuple(run.skipped_prefixes),
+        unreached_prefixes=frozenset(run.unreached_prefixes),
         has_masked_values=run.has_masked_values,
     )
 
@@ -417,6 +430,9 @@ class _ModuleInstance:
             try:
                 if len(run.results) > _MAX_MODULE_INSTANCES:
                     raise BadInput(f"the root has more than {_MAX_MODULE_INSTANCES} module instances")
+                if _INSTANCE_KEY_PATTERN.sub("", prefix).removesuffix(".") in run.skipped_calls:
+                    run.unreached_prefixes.add(prefix)
+                    return []
                 code = read_module_code(folder, code_files, run.fetched_paths)
                 provider_scope = run.provider_scopes[prefix.removesuffix(".")]
                 run.results[call] = _ModuleInstance(

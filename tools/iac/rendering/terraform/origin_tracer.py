@@ -58,6 +58,7 @@ class OriginTracer:
     values: Mapping[str, JsonValue] = field(default_factory=dict)
     depth: int = 0
     _origins: dict[tuple[str, ...], Origin] = field(default_factory=dict)
+    _expression_origins: dict[Node, Origin] = field(default_factory=dict)
 
     def trace_argument(self, argument: Argument) -> Origin:
         origin = self._trace_expression(argument.node)
@@ -79,6 +80,13 @@ class OriginTracer:
         return replace(origin, formula=Formula.from_parts(repr(paths), formulas))
 
     def _trace_expression(self, node: Node) -> Origin:
+        if self.depth:  # inside a reference, a cycle or the limit of depth can cut the result
+            return self._compute_expression_origin(node)
+        if node not in self._expression_origins:
+            self._expression_origins[node] = self._compute_expression_origin(node)
+        return self._expression_origins[node]
+
+    def _compute_expression_origin(self, node: Node) -> Origin:
         code = "\n".join(read_code_lines(node))
         text = " ".join(code.split())
         references = dict.fromkeys(_REFERENCE_PATTERN.findall(text))

@@ -65,6 +65,8 @@ class TerraformRoot(Target):
     variable_files: tuple[str, ...]
     provider_variables: tuple[str, ...] = ()
     """The variables that its provider blocks read."""
+    skipped_calls: tuple[str, ...] = ()
+    """The calls of local modules that a change or a question does not reach."""
 
     def select_inputs(self, files: Files, paths: frozenset[str]) -> frozenset[str]:
         foreign_paths = {path for path in paths - self.paths if path.endswith(".tfvars")}
@@ -81,7 +83,9 @@ class TerraformRoot(Target):
             if path not in files:
                 raise BadInput(f"{path}, which rendering.roots names, is not among the readable files")
         inputs = [value for path in self.variable_files for value in parse_variable_file(path, files[path])]
-        return evaluate_root_module(files, self.folder or "", inputs, {}, runs_in_folder=True)
+        return evaluate_root_module(
+            files, self.folder or "", inputs, {}, runs_in_folder=True, skipped_calls=self.skipped_calls
+        )
 
 
 def find_terraform_targets(files: Files, terragrunt_folders: Collection[str | None]) -> list[TerraformRoot]:

@@ -139,8 +139,10 @@ class _Lookup:
             if not self._args.setting:
                 self.report.presence = group_presence(self._iter_one_sided_units(units))
             units = [unit for unit in units if len(unit.targets) > 1]
-        evaluate_units(units, self._deadline)
+        evaluate_units(units, self._deadline, self._setting)
         comparisons = [row for unit in units for row in iter_comparisons(unit, self._setting, self._where)]
+        if not comparisons and self._args.where:  # the explanation looks for these words in every module
+            evaluate_units(units, self._deadline)
         matched_count = len(comparisons)
         if self._args.differences:
             comparisons = self._select_differences(comparisons)

@@ -6,6 +6,7 @@ import re
 import time
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
+from functools import cache
 from itertools import count
 from posixpath import join
 
@@ -24,6 +25,7 @@ from interlock.tools.iac.rendering.kubernetes.helm import HelmRelease
 from interlock.tools.iac.rendering.kubernetes.remote_files import RemotePath
 from interlock.tools.iac.rendering.kubernetes.remote_folders import RemoteFolder
 from interlock.tools.iac.repositories.trees import Tree
+from interlock.tools.iac.values.lookup.terraform_pruning import prune_roots
 from interlock.tools.iac.values.lookup.words import Words
 
 _Rows = dict[tuple[str, str], dict[str, Setting]]
@@ -167,8 +169,12 @@ def can_fetch_defaults(tree: Tree, target: Target) -> bool:
     return tree.evaluator.setup.has_prefixes and (target.is_remote or b"repository:" in chart)
 
 
-def evaluate_units(units: Sequence[Unit], deadline: float) -> None:
-    """Fill in the evaluations. No program starts after the deadline."""
+def evaluate_units(units: Sequence[Unit], deadline: float, setting: Words | None = None) -> None:
+    """Fill in the evaluations, at least of the names that match `setting`. No program starts after the deadline."""
+
+    @cache
+    def select_targets(unit: Unit) -> Mapping[str, Target]:
+        return prune_roots(unit.tree.evaluator.files, unit.targets, setting) if setting else unit.targets
 
     jobs = [(unit, environment) for unit in units for environment in unit.targets]
     job_numbers = count(1)
@@ -176,7 +182,7 @@ def evaluate_units(units: Sequence[Unit], deadline: float) -> None:
     def evaluate_in_time(job: tuple[Unit, str]) -> Evaluation:
         report_progress(f"evaluating unit {next(job_numbers)} of {len(jobs)}")
         unit, environment = job
-        target = unit.targets[environment]
+        target = select_targets(unit)[environment]
         if time.monotonic() < deadline or unit.tree.evaluator.is_evaluated(target):
             return unit.tree.evaluator.evaluate_target(target)
         return Evaluation(

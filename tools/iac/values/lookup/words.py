@@ -29,6 +29,9 @@ class Words:
             all(self._patterns[word].search(text) for word in words) for words in self.alternatives
         )
 
+    def has_any_word(self, text: str) -> bool:
+        return any(pattern.search(text) for pattern in self._patterns.values())
+
     def matches_files(self, contents: Sequence[bytes]) -> bool:
         """Return whether the files together have the words.
 

@@ -1,0 +1,150 @@
+"""A review or a question skips the Terraform modules that it cannot reach, and says what the whole root would."""
+
+from posixpath import dirname
+
+import pytest
+
+from interlock.core.redaction import Redactor
+from interlock.index.code.cache_file import CacheFolder
+from interlock.tools.iac.drafts.review.report import ChangeReview
+from interlock.tools.iac.rendering.basis.programs import (
+    ProgramFailed,
+    find_program,
+    run_on_files,
+    use_result_cache,
+)
+from interlock.tools.knowledge.folders import KnowledgeSource
+from interlock.tools.knowledge.library import KnowledgeBase
+from tests.support.code_reviews import compare_texts, list_harms, replace_text
+from tests.support.generated_modules import generate_change
+from tests.support.git_files import commit_files, run_git
+from tests.support.rendering import programs  # noqa: F401
+
+pytestmark = pytest.mark.system
+SEEDS = [0, *(pytest.param(seed, marks=pytest.mark.prove) for seed in range(1, 40))]
+PIN = 'variable "sensitive_pin" { description = "engine, domain, delay" }\n'
+"""An unused variable has no value. This one could be a secret or an answer, so its module is never skipped."""
+QUEUE = 'variable "name" {}\nresource "aws_sqs_queue" "%s" {\n  name = var.name\n  delay_seconds = 5\n}\n'
+CALL = 'module "%s" {\n  source = "../modules/%s"\n  name = %s\n}\n'
+SHOP = {
+    "prod/main.tf": CALL % ("source", "source", '"north"')
+    + CALL % ("user", "user", "module.source.name")
+    + CALL % ("other", "other", '"south"'),
+    "modules/source/main.tf": 'variable "name" {}\noutput "name" { value = "${var.name}" }\n',
+    "modules/user/main.tf": QUEUE % "orders",
+    "modules/other/main.tf": QUEUE % "mail",
+}
+SECRET = 'variable "name" {}\nresource "aws_ssm_parameter" "key" {\n  value = "${var.name}-heron"\n}\n'
+EXISTING_MOVE = "moved {\n  from = module.other.aws_sqs_queue.old\n  to = aws_db_instance.new\n}\n"
+PUBLIC_DATABASE = 'resource "aws_db_instance" "new" { publicly_accessible = true }\nmoved'
+
+
+def pin_modules(files):
+    return files | {f"{dirname(path)}/pin.tf": PIN for path in files if path.startswith("modules/")}
+
+
+def list_skipped_calls(before, after):
+    [unit] = compare_texts(before, after, is_review=True).units
+    return unit.pair.after.skipped_calls
+
+
+@pytest.fixture
+def call_both_ways(calls, tmp_path):
+    def call_tool(name, arguments, *trees):
+        for kind, prepare_files in (("pruned", dict), ("whole", pin_modules)):
+            folder = tmp_path / kind / "infra"
+            for files in trees:
+                commit_files(folder, prepare_files(files))
+            library = KnowledgeBase([KnowledgeSource(folder)], clean=Redactor().clean_text, rules="test")
+            yield calls(library).call_tool(name, arguments)
+
+    return call_tool
+
+
+@pytest.fixture
+def review_both_ways(call_both_ways):
+    def review_change(before, after):
+        results = call_both_ways("iac_review", {"revisions": "HEAD^..HEAD", "code_only": True}, before, after)
+        pruned, whole = (result.parse_data(ChangeReview) for result in results)
+        commit_fields = {"base", "head", "change"}
+        assert pruned.model_dump(exclude=commit_fields) == whole.model_dump(exclude=commit_fields)
+        return pruned
+
+    return review_change
+
+
+@pytest.mark.parametrize("seed", SEEDS)
+def test_the_review_of_a_generated_root_equals_that_of_all_its_modules(review_both_ways, seed):
+    assert review_both_ways(*generate_change(seed)).preview.files
+
+
+@pytest.mark.parametrize("seed", SEEDS)
+def test_the_values_of_a_generated_root_equal_those_of_all_its_modules(call_both_ways, seed):
+    files, _ = generate_change(seed)
+    arguments = {"setting": ("engine", "delay")[seed % 2]}
+    pruned, whole = call_both_ways("iac_values", arguments, {**files, "prod/pin.tf": PIN})
+    assert (pruned.data, pruned.limits) == (whole.data, whole.limits)
+
+
+@pytest.mark.parametrize(
+    ("old", "new", "skipped_calls"),
+    [
+        ("north", "west", ("module.other",)),
+        ('"${var.name}"', '"${var.name}-2"', ("module.other",)),
+        ('"orders" {', '"orders" {\n  fifo_queue = true', ("module.other",)),
+        ('"mail" {', '"mail" {\n  fifo_queue = true', ("module.source", "module.user")),
+    ],
+)
+def test_only_the_modules_that_a_change_reaches_or_needs_are_evaluated(old, new, skipped_calls):
+    files = SHOP | {"modules/other/main.tf": SHOP["modules/other/main.tf"].replace("sqs_queue", "sns_topic")}
+    assert list_skipped_calls(files, replace_text(files, old, new)) == skipped_calls
+
+
+def test_a_pinned_root_skips_nothing():
+    assert list_skipped_calls(pin_modules(SHOP), pin_modules(replace_text(SHOP, "= 5", "= 6"))) == ()
+
+
+def test_a_name_that_an_unchanged_module_has_is_a_duplicate():
+    comparison = compare_texts(SHOP, replace_text(SHOP, "north", "south"), is_review=True)
+    assert "duplicate" in [finding.rule for finding in list_harms(comparison)]
+
+
+def test_a_secret_of_an_unchanged_module_stays_hidden(review_both_ways):
+    files = SHOP | {"modules/other/main.tf": SECRET}
+    review = review_both_ways(files, replace_text(files, '"orders" {', '"orders" {\n  note = "south-heron"'))
+    assert [entry.after for entry in review.preview.effects[0].differences] == ['"(hidden)"']
+
+
+def test_an_unchanged_module_that_cannot_be_read_stays_a_gap():
+    files = SHOP | {"modules/other/more.tf.json": "{}"}
+    [unit] = compare_texts(files, replace_text(files, "north", "west"), is_review=True).units
+    assert "modules/other was not evaluated" in unit.gap
+
+
+def test_a_move_out_of_an_unchanged_module_hides_no_new_resource():
+    files = SHOP | {"prod/moves.tf": EXISTING_MOVE}
+    comparison = compare_texts(files, replace_text(files, "moved", PUBLIC_DATABASE), is_review=True)
+    assert "public" in [finding.rule for finding in list_harms(comparison)]
+
+
+def test_a_refusal_that_names_a_line_is_remembered_and_another_failure_is_not(tmp_path):
+    argv = (find_program("terraform", "tofu"), "console", "-no-color")
+    for option, code, entry_count in (("-unknown", b"", 0), ("-state=/tmp/none", b"locals { a = b }", 1)):
+        failures = []
+        for _ in range(2):
+            with use_result_cache(CacheFolder(tmp_path)), pytest.raises(ProgramFailed) as failure:
+                run_on_files((*argv, option), {"main.tf": code}, stdin="local.a", error_marker="Error: ")
+            failures.append((failure.value.stderr, [file.stat().st_ino for file in tmp_path.iterdir()]))
+        assert failures[0] == failures[1]
+        assert len(failures[0][1]) == entry_count
+
+
+def test_a_file_that_git_marks_with_its_id_is_unchanged(repository, review_clone):
+    commit_files(repository, {".gitattributes": "*.md ident\n", "README.md": "$Id$\n", "NOTES.md": "$Id$\n"})
+    for name in ("README.md", "NOTES.md"):
+        (repository / name).unlink()
+    run_git(repository, "checkout", ".")
+    (repository / "README.md").write_bytes((repository / "README.md").read_bytes())
+    assert "$Id: " in (repository / "README.md").read_text()
+    (repository / "NOTES.md").write_text("$Id: other $\n")
+    assert [file.path for file in review_clone(repository, "").preview.files] == ["NOTES.md"]
