@@ -6,10 +6,8 @@ They match a whole name only where the sentence uses them as a name.
 
 from __future__ import annotations
 
-import difflib
 import re
 from collections.abc import Sequence
-from functools import lru_cache
 
 _WORD_PATTERN = re.compile(r"[^\W_](?:[\w.-]*[^\W_])?")
 
@@ -90,30 +88,8 @@ FUNCTION_WORDS = parse_word_set("""
 """)
 """Stop words, which have no meaning of their own."""
 
-NON_TYPO_WORDS = parse_word_set("""
-    alter amber beast black blow booth broker case cases cash clause clauses cold contained contains corn crown dosing dried
-    drone east exit exits feast filed flies form fund grade heard heath ideal issuer latter launch lies linen liner liver
-    maker modes moist noting older pace pager palace party place rally realm rest robot ruins sale scaler scent serves
-    settling spend spent star stars stated stats statue stranger struck surge tank tanks theme thin thought ties
-    tough vale waist wheat width comet dose doses drown fibre filing fined finnish lotus makers mourning notch ounce
-    outrage paste ponds seize spoon statues stray thorough tires tribes tying usher wired
-""")
-"""Real words that differ from a common question word by one or two letters.
 
-They must not be corrected as typos.
-"""
-
-_CORRECTION_CANDIDATES = sorted(
-    word
-    for word in COMMON_QUESTION_WORDS
-    | KIND_WORDS
-    | parse_word_set(
-        "timeout threshold interval retries retention schedule certificate responsible backup database"
-    )
-    if len(word) > 3
-)
-_CORRECTLY_SPELLED_WORDS = COMMON_QUESTION_WORDS | KIND_WORDS | FUNCTION_WORDS | NON_TYPO_WORDS
-_MIN_CORRECTABLE_LENGTH, _MIN_TYPO_SIMILARITY, _MAX_TYPO_EDITS, _MAX_TOPIC_WORDS = 4, 0.88, 2, 12
+_MAX_TOPIC_WORDS = 12
 _SYNONYMS = {
     word: group
     for group in parse_word_set("""
@@ -132,11 +108,11 @@ def tokenize_text(text: str) -> tuple[str, ...]:
 
 
 def extract_content_words(text: str) -> tuple[str, ...]:
-    """Return the meaningful words of a text, with typos corrected.
+    """Return the meaningful words of a text.
 
     Stop words, duplicates and words of one or two characters are omitted.
     """
-    words = map(correct_spelling, tokenize_text(text))
+    words = tokenize_text(text)
     return tuple(dict.fromkeys(word for word in words if word not in FUNCTION_WORDS and len(word) > 2))
 
 
@@ -158,28 +134,3 @@ def list_synonyms(word: str) -> tuple[str, ...]:
     """
     group = _SYNONYMS.get(word) or _SYNONYMS.get(word.removesuffix("s"), word)
     return (word.replace("-", ""), word) if word.count("-") == 1 else tuple(group.split("|"))
-
-
-@lru_cache(maxsize=4096)
-def correct_spelling(word: str) -> str:
-    """Correct a typo in a common question word, such as `wich` or `relase`. Return any other word unchanged."""
-    if len(word) < _MIN_CORRECTABLE_LENGTH or not word.isalpha() or word in _CORRECTLY_SPELLED_WORDS:
-        return word
-    transpositions = (word[:n] + word[n + 1] + word[n] + word[n + 2 :] for n in range(len(word) - 1))
-    if correction := next(
-        (candidate for candidate in transpositions if candidate in _CORRECTION_CANDIDATES), None
-    ):
-        return correction
-    candidates = [candidate for candidate in _CORRECTION_CANDIDATES if candidate[0] == word[0]]
-    closest_word = next(
-        iter(difflib.get_close_matches(word, candidates, n=1, cutoff=_MIN_TYPO_SIMILARITY)), word
-    )
-    edit_operations = difflib.SequenceMatcher(None, word, closest_word, autojunk=False).get_opcodes()
-    edit_count = sum(
-        max(word_end - word_start, closest_end - closest_start)
-        for tag, word_start, word_end, closest_start, closest_end in edit_operations
-        if tag != "equal"
-    )
-    return (
-        word if closest_word.rstrip("s") == word.rstrip("s") or edit_count > _MAX_TYPO_EDITS else closest_word
-    )
