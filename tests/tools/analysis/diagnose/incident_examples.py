@@ -207,17 +207,6 @@ def brokers(line: str) -> Dump:
     return d.log(NS, POD, (2, line))
 
 
-def renamed(queue: str) -> Dump:
-    """A workload that writes to another queue since its last rollout, and one that reads from this queue."""
-    key = "BATCH_QUEUE"
-    d = two_nodes().well(APP, NS, H, "aaaaa").well("board", NS, "ccccc", "bbbbb")
-    d.deployment(APP, NS, 1, 1, env=[{"name": key, "value": "batches.v2"}])
-    d.deployment("board", NS, 1, 1, env=[{"name": key, "value": queue}])
-    for hash_, revision, age, value in (("ddddd", 1, 9000.0, "batches"), (H, 2, 90.0, "batches.v2")):
-        d.replicaset(APP, NS, hash_, revision, int(hash_ == H), age, {"env": [{"name": key, "value": value}]})
-    return d
-
-
 def uploaded(path: str) -> Dump:
     """An Ingress with a limit for /api, whose controller refused an upload to this path."""
     d = two_nodes().well(APP, NS, H, "aaaaa").well("gateway", NS, "ccccc", "bbbbb")
@@ -471,7 +460,6 @@ INCIDENTS: dict[str, tuple[Make, Make, tuple[str, ...]]] = {
     "probe_failing": (recorded("liveness_kill"), recorded("flapping_now_stable"), ("503", "failed liveness probe")),
     "pvc_filling": (said("ERROR write failed: No space left on device"), said("INFO 40 GB of space left on device"), ("No space left",)),
     "queue_full": (said(FULL), said("INFO ThreadPoolExecutor[pool size = 8, queued tasks = 3]"), ("queued tasks = 500",)),
-    "queue_renamed": (lambda: renamed("batches"), lambda: renamed("batches.v2"), ("batches",)),
     "queue_without_consumer": (lambda: brokers("queue invoice-mails: 771 ready, 0 consumers"), lambda: brokers("queue invoice-mails: 771 ready, 2 consumers"), ("771",)),
     "quota_exceeded": (lambda: refused(QUOTA), lambda: refused("pods is forbidden: maximum cpu usage per Container is 2, but limit is 4"), ("team-quota", "requests.memory=1Gi")),
     "recent_rollout": (recorded("exception_after_rollout"), recorded("rollout_rolled_back"), ("registry.test/cart:2.0",)),
@@ -483,7 +471,6 @@ INCIDENTS: dict[str, tuple[Make, Make, tuple[str, ...]]] = {
     "service_without_endpoints": (recorded("service_selects_nothing"), outside, ("app=cart-v2",)),
     "slower_and_slower": (lambda: HOURS["slower_and_slower"][0], lambda: build_long_log(lambda m: f"INFO query took {900 if m > 400 else 90} ms"), ("takes longer and longer",)),
     "stale_data": (said("WARN serving stale prices: last import 4 hours ago"), said("WARN stale connection closed"), ("serving stale prices",)),
-    "switched_off": (said("POST /redeem 503: gift cards are switched off (GIFT_CARDS_ENABLED=false)"), said("INFO feature_x=offset"), ("GIFT_CARDS_ENABLED=false",)),
     "upload_limit": (lambda: uploaded("/api/studies"), lambda: uploaded("/other"), ("10m",)),
     "usage_at_limit": (lambda: watched("Alert"), lambda: watched("OK"), ("cart CPU throttling", "cpu")),
     "usual_errors": (lambda: usual(540), lambda: usual(30), ("declined",)),

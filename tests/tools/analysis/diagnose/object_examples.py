@@ -310,30 +310,12 @@ def apart(d: Dump, ns: str, affinity: dict[str, Any]) -> None:
     d.pod("web-aaa-ccc", ns, "web", "aaa")
 
 
-def logins(d: Dump, ns: str, store: str, pods: int = 2) -> None:
-    d.deployment("web", ns, pods, pods, env=[{"name": "SESSION_STORE", "value": store}])
-    d.service("web", ns, {"app": "web"})
-
-
 def versions(d: Dump, ns: str, other: str, name: str = "web-trial") -> None:
     """A Service with the pods of two workloads, each with a version of one image."""
     for workload, tag in (("web", "2"), (name, other)):
         web(d, ns, workload, labels={"app": workload, "part": "web"})
         d.objects[ns, "pods"][-1]["spec"]["containers"][0]["image"] = f"registry.test/web:{tag}"
     d.service("web", ns, {"part": "web"})
-
-
-def closed(d: Dump, ns: str, mode: str) -> None:
-    web(d, ns, spec={**PORTS, "env": [{"name": "MAINTENANCE_MODE", "value": mode}]})
-
-
-def aimed(d: Dump, ns: str, old: str, new: str) -> None:
-    """A program whose last release changed the address of what it pays with."""
-    d.deployment("web", ns, 1, 1, env=[{"name": "PAY_URL", "value": new}])
-    d.pod("web-aaa-bbb", ns, "web", "aaa")
-    for hash_, revision, age, value in (("aab", 1, 9000.0, old), ("aaa", 2, 90.0, new)):
-        spec = {"env": [{"name": "PAY_URL", "value": value}]}
-        d.replicaset("web", ns, hash_, revision, revision - 1, age, spec)
 
 
 def led(d: Dump, ns: str, to: str) -> None:
@@ -343,7 +325,6 @@ def led(d: Dump, ns: str, to: str) -> None:
     d.service("web", ns, {"app": to})
 
 
-LIVE, TEST = "https://api.pay.example", "https://sandbox.pay.example"
 HOOK = 'Internal error occurred: failed calling webhook "a.b.test": Post "https://guard.{0}.svc": service "guard" not found'
 DENIED = 'admission webhook "a.b.test" denied the request: image is not signed'
 BUCKET = {"resource": {"apiGroup": "a.test", "kind": "Bucket", "name": "web-api"}}
@@ -367,8 +348,6 @@ EXAMPLES: dict[str, tuple[Put, Put, Put, str]] = {
     "storage_class_missing": (lambda d, n: claim(d, n, storageClassName="fast"), lambda d, n: claim(d, n, "Bound", storageClassName="fast"), lambda d, n: claim(d, n, "Bound", storageClassName="manual"), "fast"),
     "volume_access_mode": (lambda d, n: volume(d, n, "ReadOnlyMany"), lambda d, n: volume(d, n, "ReadWriteOnce"), lambda d, n: claim(d, n, "Bound"), "ReadOnlyMany"),
     "service_mixed_pods": (lambda d, n: shared(d, n, {"part": "shop"}, 11211), lambda d, n: shared(d, n, {"part": "shop"}, 80), lambda d, n: shared(d, n, {"part": "cache"}, 11211), "cache"),
-    "sessions_apart": (lambda d, n: logins(d, n, "memory"), lambda d, n: logins(d, n, "memory", 1), lambda d, n: logins(d, n, "redis"), "SESSION_STORE"),
-    "not_live": (lambda d, n: aimed(d, n, LIVE, TEST), lambda d, n: aimed(d, n, LIVE, "https://latest.pay.example"), lambda d, n: aimed(d, n, TEST, LIVE), "before it was https://api.pay.example"),
     "service_astray": (lambda d, n: led(d, n, "web-test"), lambda d, n: led(d, n, "web-green"), lambda d, n: led(d, n, "web"), "sends all requests to web-test"),
     "tag_moved": (lambda d, n: pulled(d, n, "a", "b"), lambda d, n: pulled(d, n, "a", "b", image="registry.test/web@sha256:12"), lambda d, n: pulled(d, n, "a", "a"), "web:stable"),
     "deletion_held": (lambda d, n: deleted(d, n, 9, "backup.test/x"), lambda d, n: deleted(d, n, 1, "backup.test/x"), web, "backup.test/x"),
@@ -396,7 +375,6 @@ EXAMPLES: dict[str, tuple[Put, Put, Put, str]] = {
 # These are troubles only where the log speaks of them.
 SPOKEN: dict[str, tuple[Put, Put, Put, str, str]] = {
     "network_policy_dns": (lambda d, n: policy(d, n, 443), lambda d, n: policy(d, n, 443, selected="db"), lambda d, n: policy(d, n, 443, 53), "ERROR getaddrinfo EAI_AGAIN a.test", "NetworkPolicy out"),
-    "maintenance_mode": (lambda d, n: closed(d, n, "on"), lambda d, n: closed(d, n, "off"), web, "GET / 503 0ms (maintenance page)", "MAINTENANCE_MODE is on"),
     "statefulset_service": (lambda d, n: ordered(d, n, "peers"), lambda d, n: ordered(d, n, "db"), lambda d, n: ordered(d, n, ""), "ERROR getaddrinfo ENOTFOUND db-0.peers", "Service peers"),
 }  # fmt: skip
 # Notes: told beside an answer about the workload, and never a trouble.

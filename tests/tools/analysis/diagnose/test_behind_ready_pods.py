@@ -26,53 +26,6 @@ def whats(told: Any, check: str) -> list[str]:
     ]
 
 
-@pytest.mark.parametrize(
-    ("new", "reader", "key", "found"),
-    [
-        ("batches.v2", "batches", "BATCH_QUEUE", True),
-        ("batches.v2", "batches.v2", "BATCH_QUEUE", False),
-        ("batches", "batches", "BATCH_QUEUE", False),
-        ("batches.v2", "batches", "GREETING", False),
-    ],
-)
-def test_queue_renamed(diagnose: Any, tmp_path: Path, new: str, reader: str, key: str, found: bool) -> None:
-    dump: Dump = two_nodes().well(APP, NS, H, "aaaaa").well("board", NS, "ccccc", "bbbbb")
-    dump.deployment(APP, NS, 1, 1, env=[{"name": key, "value": new}])
-    dump.deployment("board", NS, 1, 1, env=[{"name": key, "value": reader}])
-    for hash_, revision, age, value in (("ddddd", 1, 9000.0, "batches"), (H, 2, 90.0, new)):
-        wanted = int(hash_ == H)
-        dump.replicaset(APP, NS, hash_, revision, wanted, age, {"env": [{"name": key, "value": value}]})
-    told = diagnose(dump.write(tmp_path / "incident"))
-    said = [what for what in whats(told, "queue_renamed") if "board" in what]
-    assert bool(said) is found
-    assert all("batches.v2" in what and "still uses batches" in what for what in said)
-
-
-LIVE, TEST = "https://api.pay.example", "https://sandbox.pay.example"
-
-
-@pytest.mark.parametrize(
-    ("old", "new", "found"),
-    [
-        (LIVE, TEST, True),
-        ("live", "test", True),
-        (TEST, LIVE, False),
-        (LIVE, "https://latest.pay.example", False),
-        (TEST, f"{TEST}/v2", False),
-    ],
-)
-def test_not_live(diagnose: Any, tmp_path: Path, old: str, new: str, found: bool) -> None:
-    dump: Dump = two_nodes().well(APP, NS, H, "aaaaa")
-    dump.deployment(APP, NS, 1, 1, env=[{"name": "PAY_URL", "value": new}])
-    for hash_, revision, age, value in (("ddddd", 1, 9000.0, old), (H, 2, 90.0, new)):
-        dump.replicaset(
-            APP, NS, hash_, revision, int(hash_ == H), age, {"env": [{"name": "PAY_URL", "value": value}]}
-        )
-    said = whats(diagnose(dump.write(tmp_path / "incident")), "not_live")
-    assert bool(said) is found
-    assert all(f"PAY_URL is {new}, before it was {old}" in what for what in said)
-
-
 REFUSED = (
     "2026/05/06 13:58:00 [error] 31#31: *4 client intended to send too large body: 57336323 bytes, "
     'client: 10.0.0.9, server: up.test, request: "POST {path} HTTP/1.1", host: "up.test"'

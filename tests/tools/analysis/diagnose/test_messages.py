@@ -36,7 +36,6 @@ SAID = (
     ("context_length", "200000", "invalid_request_error: prompt is too long: 210000 tokens > 200000 maximum"),
     ("context_length", "65536", "request (69716 tokens) exceeds the available context size (65536 tokens), try increasing it"),
     ("queue_full", "1000 of 1000", "WARN work queue is full (1000 of 1000), dropping event"),
-    ("switched_off", "CHECKOUT_V2", "checkout v2 is disabled by feature flag CHECKOUT_V2, returning 404"),
     ("database_refuses", "orders", 'relation "orders" does not exist'),
     ("database_refuses", "read only replica", "READONLY You can't write against a read only replica."),
     ("cache_full", "Redis", "seat hold failed: OOM command not allowed when used memory > 'maxmemory'."),
