@@ -40,37 +40,6 @@ def recorded(name: str) -> Make:
     return SCENARIOS[name][0]
 
 
-def runs(before: tuple[str, ...], newest: tuple[str, ...]) -> Dump:
-    """A CronJob whose two last runs succeeded, with what they logged."""
-    d = two_nodes()
-    d.add(
-        "CronJob",
-        "cronjobs",
-        "feed",
-        NS,
-        {"spec": {"schedule": "30 2 * * *", "jobTemplate": {"spec": job("feed")}}},
-    )
-    for number, age, lines in ((1, 1500, before), (2, 60, newest)):
-        name, done = f"feed-{number}", {"terminated": {"exitCode": 0, "reason": "Completed"}}
-        owner = [{"kind": "CronJob", "name": "feed", "controller": True}]
-        d.add(
-            "Job", "jobs", name, NS, {"spec": job("feed"), "status": {"succeeded": 1}}, ownerReferences=owner
-        )
-        d.pod(
-            f"{name}-aaaaa",
-            NS,
-            name,
-            "",
-            owner_kind="Job",
-            container="feed",
-            phase="Succeeded",
-            state=done,
-            age=age,
-        )
-        d.log(NS, f"{name}-aaaaa", *((age - place, line) for place, line in enumerate(lines)))
-    return d
-
-
 def scheduled(minutes: float, **spec: Any) -> Dump:
     """A CronJob for every five minutes that ran last so many minutes ago."""
     d = two_nodes()
@@ -409,7 +378,6 @@ MEASURED = {
 FORBIDDEN = 'configmaps is forbidden: User "system:serviceaccount:store:cart" cannot list resource "configmaps" in API group "" in the namespace "store"'
 QUOTA = "pods is forbidden: exceeded quota: team-quota, requested: requests.memory=1Gi, used: requests.memory=8Gi, limited: requests.memory=8Gi"
 FULL = "java.util.concurrent.RejectedExecutionException: Task x rejected from ThreadPoolExecutor[pool size = 8, queued tasks = 500]"
-RAN = ("GET https://feeds.test/2026.zip: 200", "done, 41877 rows imported")
 ALARM = "[warning] disk resource limit alarm {} on node 'rabbit@mq-0'."
 
 # What is wrong, what is near it and is not, and words that the finding says.
@@ -434,7 +402,6 @@ INCIDENTS: dict[str, tuple[Make, Make, tuple[str, ...]]] = {
     "data_errors": (said("ERROR record 8841 rejected: schema mismatch, missing required field price"), said("ERROR missing fieldwork"), ("schema mismatch",)),
     "database_refuses": (said('ERROR relation "orders" does not exist'), said('ERROR correlation "orders" does not exist'), ('relation "orders" does not exist',)),
     "dns_failure": (said("ERROR dial tcp: lookup api.partner.test on 10.96.0.10:53: no such host"), said("ERROR FileNotFoundError: [Errno 2] No such file: '/etc/x.csv'"), ("api.partner.test",)),
-    "empty_run": (lambda: runs(RAN, ("GET https://feeds.test/2027.zip: 404 Not Found", "done, 0 rows imported")), lambda: runs(RAN, RAN), ("404 Not Found",)),
     "evicted_pods": (recorded("evicted_by_disk_pressure"), lambda: evicted("Terminated"), ("ephemeral-storage",)),
     "failed_job": (lambda: reported("Failed", "BackoffLimitExceeded"), lambda: reported("Complete", "CompletionsReached"), ("BackoffLimitExceeded",)),
     "fell_silent": (lambda: HOURS["fell_silent"][0], lambda: build_long_log(format_work_line, until=300), ("5 hours",)),

@@ -13,7 +13,6 @@ from collections.abc import Iterator
 from interlock.core.cancellation import map_in_threads
 from interlock.core.clusters.objects import ObjectRef
 from interlock.core.evidence.gaps import report_gap
-from interlock.tools.analysis.diagnose.checks.empty_run import iter_latest_successful_cronjob_runs
 from interlock.tools.analysis.diagnose.findings.workload_state import is_pod_superseded
 from interlock.tools.analysis.diagnose.inputs.container_logs import (
     MAX_PODS_PER_WORKLOAD,
@@ -100,9 +99,9 @@ def _select_pods_for_log_reading(context: DiagnosisContext) -> list[Pod]:
 def _sample_healthy_pods(
     context: DiagnosisContext, unhealthy_workloads: set[ObjectRef], max_pods: int
 ) -> list[Pod]:
-    """Return the pods of the latest job runs and one pod of each other workload, up to `max_pods`.
+    """Return one pod of each workload, up to `max_pods`.
 
-    Unhealthy workloads and those in `kube-system` are skipped. After the job runs come workloads with a
+    Unhealthy workloads and those in `kube-system` are skipped. First come workloads with a
     firing monitor, then those with the newest pods.
     """
     pod_by_workload: dict[ObjectRef, Pod] = {}
@@ -126,17 +125,13 @@ def _sample_healthy_pods(
                 f"logs of {len(serving_pods) - max_pods} workloads whose pods are all ready; name one to read them",
             )
         )
-    last_run_pods = [pod for _, pods in iter_latest_successful_cronjob_runs(context) for pod in pods]
-    return [
-        *last_run_pods,
-        *sorted(
-            serving_pods,
-            key=lambda pod: (
-                not context.has_firing_alert_or_monitor(pod.workload),
-                _build_newest_first_sort_key(pod),
-            ),
+    return sorted(
+        serving_pods,
+        key=lambda pod: (
+            not context.has_firing_alert_or_monitor(pod.workload),
+            _build_newest_first_sort_key(pod),
         ),
-    ][:max_pods]
+    )[:max_pods]
 
 
 def _build_newest_first_sort_key(pod: Pod) -> tuple[float, str]:
