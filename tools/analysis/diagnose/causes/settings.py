@@ -14,7 +14,7 @@ from interlock.tools.analysis.diagnose.causes.case import Case
 from interlock.tools.analysis.diagnose.inputs.dependencies import Setting, iter_workload_settings
 from interlock.tools.analysis.diagnose.model import Chain, Statement, build_get_object_call
 from interlock.tools.analysis.diagnose.problem import Cause, Remedy, RemedyKind, Symptom
-from interlock.tools.analysis.diagnose.triage.briefs import get_finding_brief, get_finding_remedy
+from interlock.tools.analysis.diagnose.triage.briefs import get_finding_brief
 
 _BAD_VALUE_SYMPTOMS = frozenset({Symptom.CRASH, Symptom.LOG_ERROR, Symptom.BAD_INPUT, Symptom.MISCONFIGURED})
 _QUOTED_VALUE_PATTERN = compile_linear(r"['\"‘“]([\w.:/-]{2,60})['\"’”]")
@@ -23,8 +23,6 @@ _INVALID_VALUE_PATTERN = compile_linear(
     r"|(?:can ?not|could not|unable to|failed to) (?:parse|convert))\b",
     ignore_case=True,
 )
-_LIMIT_REACHED_PATTERN = compile_linear(r"used up|limit|exceeded|quota|budget|reached", ignore_case=True)
-_LARGE_NUMBER_PATTERN = compile_linear(r"\b\d{3,}\b")
 _MAX_VALUE_LENGTH = 60
 
 
@@ -73,34 +71,6 @@ def explain_by_invalid_setting(case: Case, chain: Chain) -> Chain:
         ),
         remedies=(Remedy(kind=RemedyKind.FIX_CONFIG, target=owner_ref, summary=step),),
     )
-
-
-def suggest_raising_reached_limit(case: Case, chain: Chain) -> Chain:
-    """Set the remedy to raising a setting if the log says that a limit of its value was reached.
-
-    The value must have at least three digits. A remedy other than investigating is kept.
-    """
-    line = chain.root.facts.get("line", "")
-    if (
-        chain.remedies
-        or get_finding_remedy(chain.root) is not RemedyKind.INVESTIGATE
-        or not _LIMIT_REACHED_PATTERN.search(line)
-    ):
-        return chain
-    numbers = set(_LARGE_NUMBER_PATTERN.list_matched_strings(line))
-    setting = next(
-        (
-            candidate_setting
-            for candidate_setting in _list_displayable_settings(case)
-            if candidate_setting.text in numbers and "PORT" not in candidate_setting.key.upper()
-        ),
-        None,
-    )
-    if setting is None:
-        return chain
-    step = f"raise {setting.key} of {case.workload.name}, or wait until it starts anew"
-    remedy = Remedy(kind=RemedyKind.FIX_CONFIG, target=setting.config_map or case.workload, summary=step)
-    return replace(chain, remedies=(remedy,))
 
 
 def _list_displayable_settings(case: Case) -> list[Setting]:
