@@ -1,4 +1,4 @@
-"""Explains why one pod is not Ready, if its own log says that it is still starting or needs a restart."""
+"""Explains why one pod is not Ready, if its own log says that it is still starting."""
 
 from __future__ import annotations
 
@@ -14,18 +14,12 @@ from interlock.tools.analysis.diagnose.problem import RemedyKind, Symptom
 from interlock.tools.sources.logs.message import extract_log_message
 
 _PROGRESS_PATTERN = compile_linear(r"\b\d{1,3}(?:\.\d+)? ?%|\b\d+ of \d+\b|\s\d+/\d+(?:\s|$)")
-_RESTART_NEEDED_PATTERN = compile_linear(
-    r"\buntil (?:it is |it's |a |the next )?re-?start|\b(?:needs?|requires?) (?:a |to be )?re-?start"
-    r"|\bre-?start (?:is )?(?:needed|required)|\bplease re-?start",
-    ignore_case=True,
-)
 
 
 def explain_by_unready_pod_log(case: Case, chain: Chain) -> Chain:
     """Reword the root finding with a log line of the only pod that fails its readiness probe.
 
-    The line must ask for a restart or show the startup progress of a new replica. In the second case the
-    chain also loses its cause and its changes.
+    The line must show the startup progress of a new replica. The chain also loses its cause and its changes.
     """
     root, pods = chain.root, case.context.list_workload_pods(case.workload)
     unready_pods = [pod for pod in pods if not pod.ready and not pod.has_succeeded]
@@ -37,14 +31,6 @@ def explain_by_unready_pod_log(case: Case, chain: Chain) -> Chain:
     ):
         return chain
     pod, lines = unready_pods[0], case.context.list_pod_log_lines(unready_pods[0].ref)
-    if line := next(
-        (log_line for log_line in reversed(lines) if _RESTART_NEEDED_PATTERN.search(log_line.text)), None
-    ):
-        step = f"delete pod {pod.ref.name}; a new one takes its place"
-        problem = f"has a pod that has to be restarted: {quote_excerpt(extract_log_message(line.body), 160)}"
-        return _reword_root_from_log_line(
-            chain, pod, line, Brief(problem, step, remedy=RemedyKind.DELETE_POD)
-        )
     is_new_replica = len(pods) > 1 and not any(container.restart_count for container in pod.containers)
     if (
         is_new_replica
