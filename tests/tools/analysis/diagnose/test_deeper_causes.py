@@ -75,47 +75,21 @@ def test_a_forwarder_that_fails_for_another_name_is_not_blamed(ask: Ask) -> None
 # -- connection slots ---------------------------------------------------------------------------------------
 
 
-def crowded(host: str = "db.shop", name: str = "DB_POOL_SIZE", new: str = "48", age: float = 23) -> Dump:
+def crowded() -> Dump:
     dump = failing("FATAL: sorry, too many clients already", [{"name": "DB_HOST", "value": "db"}])
     dump.deployment("db", "shop", 1, image="postgres:16")
     dump.well("db", "shop", "c3", "x").service("db", "shop", {"app": "db"}, 5432)
-    before, after = ([{"name": "DB_HOST", "value": host}, {"name": name, "value": n}] for n in ("4", new))
+    before, after = (
+        [{"name": "DB_HOST", "value": "db.shop"}, {"name": "DB_POOL_SIZE", "value": n}] for n in ("4", "48")
+    )
     dump.deployment("export", "reports", 2, env=after)
     dump.replicaset("export", "reports", "d4", 1, 0, 9000, {"env": before})
-    dump.replicaset("export", "reports", "e5", 2, 2, age, {"env": after})
+    dump.replicaset("export", "reports", "e5", 2, 2, 23, {"env": after})
     return dump
 
 
-def test_the_client_that_raised_its_pool_is_the_probable_cause(ask: Ask) -> None:
-    brief = ask(crowded())
-    assert brief["what"] == (
-        "is refused by the database db, whose connection slots are used up, "
-        "probably because export (reports) raised DB_POOL_SIZE from 4 to 48"
-    )
-    assert brief["next"] == "set DB_POOL_SIZE of export back to 4"
-
-
-@pytest.mark.parametrize("numbers", ["from 2 to 12", "to 12 from 2"])
-def test_the_client_that_was_scaled_up_is_the_probable_cause(ask: Ask, numbers: str) -> None:
-    said = f"Scaled up replica set export-e5 {numbers}"
-    dump = crowded(age=5000).event(
-        "Deployment", "export", "reports", "ScalingReplicaSet", said, 24, type="Normal"
-    )
-    assert ask(dump)["what"].endswith("export (reports) was scaled from 2 to 12 replicas")
-
-
-@pytest.mark.parametrize("other", [{"host": "db"}, {"name": "DB_POOL_TIMEOUT"}, {"new": "2"}, {"age": 5}])
-def test_a_change_that_cannot_have_taken_the_slots_is_not_blamed(ask: Ask, other: Json) -> None:
-    assert ask(crowded(**other))["what"].endswith("database db, whose connection slots are used up")
-
-
-def test_the_steps_of_a_rollout_are_no_scaling(ask: Ask) -> None:
-    dump = crowded(name="COLOUR")
-    for step in ("up replica set export-e5 from 1 to 2", "down replica set export-d4 from 1 to 0"):
-        dump.event(
-            "Deployment", "export", "reports", "ScalingReplicaSet", f"Scaled {step}", 22, type="Normal"
-        )
-    assert "export" not in ask(dump)["what"]
+def test_the_full_database_is_named_and_no_client_is_blamed_for_its_timing(ask: Ask) -> None:
+    assert ask(crowded())["what"] == "is refused by the database db, whose connection slots are used up"
 
 
 # -- RoleBindings -------------------------------------------------------------------------------------------

@@ -268,9 +268,6 @@ def _try_peer_rollout_as_cause(case: Case, chain: Chain, finding: Finding) -> Ch
         RemedyKind.FIX_CODE,
         RemedyKind.REPAIR_DEPENDENCY,
     )
-    if chain.root.facts.get("grown"):
-        # The finding's own text already names the client.
-        return replace(chain, cause=cause.model_copy(update={"summary": ""}))
     return replace(
         chain,
         cause=cause,

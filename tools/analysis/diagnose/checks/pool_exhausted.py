@@ -17,9 +17,7 @@ from interlock.core.text.linear_regex import Match, compile_whole_word_pattern
 from interlock.tools.analysis.diagnose.check import Check, Trait
 from interlock.tools.analysis.diagnose.checks.registry import list_check_log_patterns
 from interlock.tools.analysis.diagnose.findings.database_clients import (
-    ClientGrowth,
     find_database_out_of_connections,
-    find_largest_client_growth,
 )
 from interlock.tools.analysis.diagnose.findings.log_findings import (
     build_log_finding,
@@ -63,10 +61,7 @@ def find_exhausted_pools(context: DiagnosisContext) -> Iterator[Finding]:
 def _add_exhausted_database_to_finding(
     context: DiagnosisContext, group: LogLineGroup, finding: Finding
 ) -> Finding:
-    """Return the finding with the database whose connection slots are used up, if one is found.
-
-    The client that probably took the slots is added too, if it is known.
-    """
+    """Return the finding with the database whose connection slots are used up, if one is found."""
     database = find_database_out_of_connections(context, group)
     if database is None:
         return finding
@@ -75,30 +70,8 @@ def _add_exhausted_database_to_finding(
     problem = "has used up its connection slots"
     if database != group.workload:
         problem = f"is refused by the database {format_name_with_namespace(database, implied_namespace=namespace)}, whose connection slots are used up"
-    growth = find_largest_client_growth(context, database, group.first_seen) if group.first_seen else None
-    if growth is None:
-        next_step = f"close what holds the connections of {database.name}, or raise its limit"
-        return finding.with_facts(what=problem, next=next_step)
-    client_change, next_step = _describe_client_growth_and_fix(
-        growth, format_name_with_namespace(growth.client, implied_namespace=namespace)
-    )
-    return finding.with_cause_details(growth.statement).with_facts(
-        what=f"{problem}, probably because {client_change}", next=next_step, grown="yes"
-    )
-
-
-def _describe_client_growth_and_fix(growth: ClientGrowth, client_name: str) -> tuple[str, str]:
-    """Return a description of how the database client grew, and the step that undoes the change."""
-    change_text = f"from {growth.old} to {growth.new}"
-    if growth.setting:
-        return (
-            f"{client_name} raised {growth.setting} {change_text}",
-            f"set {growth.setting} of {growth.client.name} back to {growth.old}",
-        )
-    return (
-        f"{client_name} was scaled {change_text} replicas",
-        f"give each pod of {growth.client.name} fewer connections, or scale it back to {growth.old}",
-    )
+    next_step = f"close what holds the connections of {database.name}, or raise its limit"
+    return finding.with_facts(what=problem, next=next_step)
 
 
 def build_pool_exhausted_brief(finding: Finding) -> Brief:
