@@ -1,6 +1,6 @@
 """Queues that fill up while nobody reads them.
 
-Detects: status lines of a broker with messages in a queue and no consumer, and the workload of that name that is scaled to 0.
+Detects: status lines of a broker with messages in a queue and no consumer.
 Source: RabbitMQ docs, "Consumers" and `rabbitmqctl list_queues name messages consumers`.
 Severity: critical
 Fix: scale the consumer back up.
@@ -12,7 +12,6 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from interlock.core.clusters.objects import ObjectRef
 from interlock.core.text.linear_regex import Match, compile_linear
 from interlock.tools.analysis.diagnose.check import Check
 from interlock.tools.analysis.diagnose.findings.log_findings import group_matching_log_lines
@@ -22,11 +21,9 @@ from interlock.tools.analysis.diagnose.findings.object_findings import (
 )
 from interlock.tools.analysis.diagnose.findings.workload_state import is_recent
 from interlock.tools.analysis.diagnose.inputs.context import DiagnosisContext
-from interlock.tools.analysis.diagnose.inputs.log_line_group import LogLineGroup
 from interlock.tools.analysis.diagnose.log_lines import WorkloadLogLine
 from interlock.tools.analysis.diagnose.model import Finding, Statement
 from interlock.tools.analysis.diagnose.problem import RemedyKind, Symptom
-from interlock.tools.sources.kubernetes.relevance import extract_word_stems
 
 PATTERN = compile_linear(
     r"\bqueue[ =:]{1,2}[\"']?(?P<queue>[\w.:/-]{1,100}\w)\b.{0,60}?\b(?P<waiting>\d{1,12}) (?:ready|messages|waiting)\b.{0,40}?(?:\b0|\bno) consumers\b"
@@ -60,40 +57,17 @@ def find_queues_without_consumers(context: DiagnosisContext) -> Iterator[Finding
             f"{group.workload} reports {waiting_count} waiting",
             (group.lines[-1].build_evidence_call(group.key),),
         )
-        consumer = _find_scaled_down_queue_consumer(context, group)
-        problem = (
-            f"is scaled to 0 while {waiting_count} wait in queue {group.key}"
-            if consumer
-            else f"has {waiting_count} waiting in queue {group.key}, and no consumer"
-        )
-        next_step = f"scale {consumer.name} back up" if consumer else f"start what reads queue {group.key}"
-        subject = consumer or group.workload
+        problem = f"has {waiting_count} waiting in queue {group.key}, and no consumer"
+        next_step = f"start what reads queue {group.key}"
         yield build_object_finding(
             "queue_without_consumer",
-            subject,
+            group.workload,
             problem,
             next_step,
             since=group.first_seen,
             details=[backlog_statement],
             key=group.key,
         )
-
-
-def _find_scaled_down_queue_consumer(context: DiagnosisContext, group: LogLineGroup) -> ObjectRef | None:
-    """Return the workload with 0 replicas whose name shares the most words with the queue's name.
-
-    Return None if no such workload shares a word.
-    """
-    queue_stems = set(extract_word_stems(group.key))
-    scored_workloads = [
-        (len(queue_stems & set(extract_word_stems(ref.name))), ref)
-        for ref, workload in context.workloads.items()
-        if workload.get_int("spec", "replicas") == 0
-    ]
-    shared_stem_count, best_ref = max(
-        scored_workloads, default=(0, None), key=lambda scored_workload: scored_workload[0]
-    )
-    return best_ref if shared_stem_count else None
 
 
 CHECK = Check(
