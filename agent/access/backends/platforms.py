@@ -3,14 +3,12 @@
 from __future__ import annotations
 
 from contextlib import suppress
-from dataclasses import dataclass
 
 from pydantic import JsonValue
 
 from interlock.core.errors import InterlockError
 from interlock.core.evidence.model import Evidence
 from interlock.tools.registry import ToolRunner
-from interlock.tools.sources.platforms import helm
 from interlock.tools.sources.platforms.custom_resources import ENDPOINT_KINDS, RUN_KINDS, find_installed_kinds
 from interlock.tools.sources.platforms.settings import KINDS
 from interlock.tools.sources.platforms.sources import Platforms
@@ -27,51 +25,23 @@ TOOL_BY_SHAPE = {
 """The name of the tool that reads each shape (type) of platform data."""
 
 
-@dataclass(frozen=True)
-class ConnectedPlatform:
-    """A platform that can be queried.
-
-    `is_external` is False if the platform is read through objects in the cluster.
-    """
-
-    name: str
-    title: str
-    shapes: frozenset[str]
-    is_external: bool
-
-
-def list_connected_platforms(tool_runner: ToolRunner, question: str = "") -> list[ConnectedPlatform]:
-    """Return the platforms that the principal may read, and those installed in the default cluster.
+def collect_readable_shapes(tool_runner: ToolRunner) -> set[str]:
+    """Return the shapes of the platforms that the principal may read, and of those in the default cluster.
 
     No platform is queried.
-
-    Helm has no resource kind of its own, so detecting it costs a read. That read is made only if the question
-    mentions a Helm release.
     """
     platforms = tool_runner.get_backend(Platforms)
-    connected_platforms = (
-        [
-            ConnectedPlatform(platform.name, platform.title, frozenset(platform.shapes), True)
-            for platform in platforms.readable
-        ]
-        if platforms
-        else []
-    )
+    shapes: set[str] = set()
+    for platform in platforms.readable if platforms else ():
+        shapes.update(platform.shapes)
     with suppress(InterlockError):
         if tool_runner.cluster_names and not tool_runner.unreachable_clusters:
             cluster = tool_runner.get_cluster_reader()
-            titles_by_shape = {
-                "runs": find_installed_kinds(cluster, RUN_KINDS).values(),
-                "endpoints": find_installed_kinds(cluster, ENDPOINT_KINDS).values(),
-            }
-            for title in sorted({title for titles in titles_by_shape.values() for title in titles}):
-                shapes = frozenset(shape for shape, titles in titles_by_shape.items() if title in titles)
-                connected_platforms.append(ConnectedPlatform(title, title, shapes, False))
-            if "helm release" in question.lower() and helm.has_helm_workloads(cluster):
-                connected_platforms.append(
-                    ConnectedPlatform(helm.HELM, "Helm release", frozenset({"endpoints"}), False)
-                )
-    return connected_platforms
+            if find_installed_kinds(cluster, RUN_KINDS):
+                shapes.add("runs")
+            if find_installed_kinds(cluster, ENDPOINT_KINDS):
+                shapes.add("endpoints")
+    return shapes
 
 
 class ConnectedPlatformsTool(Tool[Args]):

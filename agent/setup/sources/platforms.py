@@ -15,7 +15,7 @@ from pydantic import JsonValue
 from interlock.agent.access.backends.platforms import (
     TOOL_BY_SHAPE,
     ConnectedPlatformsTool,
-    list_connected_platforms,
+    collect_readable_shapes,
 )
 from interlock.agent.access.source_contract.named_source import NamedSource
 from interlock.agent.access.source_contract.source import RecordingRequest, RecordPart
@@ -86,7 +86,7 @@ class PlatformSource(NamedSource[Platforms]):
 
     def list_unavailable_tools(self, tool_runner: ToolRunner) -> Iterable[str]:
         """Return the tools for the kinds of data (shapes) that none of this user's platforms provides."""
-        shapes = {shape for platform in list_connected_platforms(tool_runner) for shape in platform.shapes}
+        shapes = collect_readable_shapes(tool_runner)
         return [tool for shape, tool in TOOL_BY_SHAPE.items() if shape not in shapes]
 
     def list_unconfigured_tools(self, tool_runner: ToolRunner) -> Iterable[str]:
