@@ -399,3 +399,4 @@
     - Former Python import paths and member names are gone, and so is `Runtime(parts)`. Use `interlock.connect` and `interlock.plugin`; all other modules are internal.
     - Use `interlock index fetch-model` in place of `python -m interlock.index.embedding.build`.
     - "`interlock manual` no longer knows the names of pages that were removed. Without a name, it lists the pages."
+    - Six checks are gone. The changelog names them.
