@@ -30,6 +30,7 @@ _MAIN_TOOLS = (
 )  # fmt: skip
 """The order in which further tools are whole, and all tools of a list with a given length."""
 _MAX_LIST_BYTES = 12_000
+_BYTES_AROUND_TOOL = 66
 _MAX_PURPOSE_CHARS = 300
 _MARK_BY_TYPE = {"boolean": "?", "object": "{}"}
 
@@ -41,7 +42,8 @@ def shorten_tool_list(tools: Sequence[BaseTool], max_count: int | None) -> list[
 
     Without a count, the usual tools are whole, and as many others as fit `_MAX_LIST_BYTES`.
     """
-    if len(tools) <= max_count if max_count else _measure_tools(tools) <= _MAX_LIST_BYTES:
+    is_short = len(tools) <= max_count if max_count else _measure_tools(tools) <= _MAX_LIST_BYTES
+    if is_short:
         return list(tools)
     order = _MAIN_TOOLS if max_count else (*_USUAL_TOOLS, *_MAIN_TOOLS)
     ranked_tools = sorted(
@@ -65,9 +67,8 @@ def list_callable_names(tools: Sequence[BaseTool]) -> list[str]:
 
 
 def _measure_tools(tools: Sequence[BaseTool]) -> int:
-    """Return their size in OpenAI's format, which is the longest."""
-    functions = [{"name": tool.name, "description": tool.description, "parameters": tool.args_schema} for tool in tools]  # fmt: skip
-    return len(_dump_json([{"type": "function", "function": function} for function in functions]))
+    sizes = (len(_dump_json([tool.name, tool.description, tool.args_schema])) for tool in tools)
+    return sum(sizes) + len(tools) * _BYTES_AROUND_TOOL
 
 
 def _dump_json(value: object) -> str:

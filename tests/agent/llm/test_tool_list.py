@@ -135,6 +135,19 @@ def test_a_wrong_argument_returns_the_definition_of_a_listed_tool_only(tmp_path)
     assert "PromQL" not in unlisted_error + unlisted_manual
 
 
+def test_the_reviewer_of_an_answer_reads_a_failed_call_without_the_definition(opened):
+    def choose_reply(request):
+        if request.get("tools") and request["messages"][-1]["role"] == "user":
+            return Reply(calls=(call_by_name("pod_logs", {"misspelt": 1}),))
+        return Reply("The log of the shop cannot be read." if request.get("tools") else "1 holds")
+
+    with serving(choose_reply) as model:
+        list(opened(model="openai:m", base_url=model.url, repair=False).ask("thanks"))
+    review_text = model.requests[-1]["messages"][-1]["content"]
+    assert "The call of pod_logs gave: error" in review_text
+    assert "Send `arguments`" not in review_text
+
+
 def test_a_small_model_keeps_its_twelve_tools(opened):
     with serving(lambda _: Reply("Note: done.")) as model:
         list(opened(model="openai:m", models={"openai:m": {"url": model.url, "max_tools": 12}}).ask("thanks"))
