@@ -110,6 +110,7 @@ def test_every_tool_gives_the_same_result_record_evidence_and_buttons_by_name(tm
     assert "limits.md" in direct["draft"]
 
 
+@pytest.mark.system
 def test_instructions_and_tools_are_small_with_approvals_and_name_every_tool(tmp_path):
     with play_round(tmp_path, []) as (_, _, (request, *_)):
         tools_text = json.dumps(request["tools"], separators=(",", ":"))
