@@ -87,6 +87,13 @@ _PHRASE_BY_ACTION: Mapping[str, str] = {
     "silence-expire": "end a silence",
 }
 """Other actions are worded by the title on their card."""
+REQUEST_WORDING = " ".join(
+    [
+        *_PHRASE_BY_ACTION.values(),
+        "that edits files, then several more steps and the Helm release to its previous revision",
+    ]
+)
+"""The words that `describe_requested_action` adds to those of a stored change."""
 
 
 @dataclass(frozen=True)

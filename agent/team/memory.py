@@ -14,6 +14,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field, replace
 from datetime import UTC, datetime
 from itertools import chain, islice, pairwise
+from operator import attrgetter
 from typing import TYPE_CHECKING, Protocol
 
 from sqlalchemy import ColumnElement, exists, select
@@ -129,14 +130,17 @@ class IncidentMemory:
         incidents = self._incidents.list(since=since, limit=_MAX_LISTED_INCIDENTS)
         if len(incidents) == _MAX_LISTED_INCIDENTS:
             report_gap("records", "cut", f"incidents before the newest {_MAX_LISTED_INCIDENTS:,}")
-        incident_conversations = dict.fromkeys(incident.thread_conversation for incident in incidents)
+        incident_conversations = {incident.thread_conversation: incident.joined_at for incident in incidents}
         with self._runtime.store.read() as connection:
             conversations = list_chat_conversations(connection, self._can_open, since)
         chat_conversations = [name for name in conversations if name not in incident_conversations]
-        occurrences: list[Occurrence] = []
-        for names in (incident_conversations, chat_conversations):
-            occurrences += islice(chain.from_iterable(map(self.iter_occurrences, names)), limit)
-        return sorted(occurrences, key=lambda occurrence: occurrence.at, reverse=True)[:limit]
+        occurrences = list(islice(chain.from_iterable(map(self.iter_occurrences, chat_conversations)), limit))
+        for conversation, last_alert_at in incident_conversations.items():
+            occurrences.sort(key=attrgetter("at"), reverse=True)
+            if len(occurrences) >= limit and last_alert_at <= occurrences[limit - 1].at:
+                break  # No occurrence begins after its incident's last alert.
+            occurrences += islice(self.iter_occurrences(conversation), limit)
+        return sorted(occurrences, key=attrgetter("at"), reverse=True)[:limit]
 
     def find_occurrences(self, conversations: Sequence[str]) -> list[Occurrence]:
         """Return the occurrences of these conversations, newest first. Merged incidents count once."""

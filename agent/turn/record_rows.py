@@ -44,7 +44,7 @@ if TYPE_CHECKING:
 
 _TURN = tables.turn.c
 _MAX_USAGE_ROWS = 50_000
-_MAX_OCCURRENCES = 2_000
+_MAX_ROWS, _MAX_OCCURRENCES = 500, 2_000
 _USAGE_COUNTS = ("model_calls", "tool_calls", "input_tokens", "cached_input_tokens", "output_tokens")
 _COST_NOTE = add_advice(
     "Costs leave out stopped questions, and models without a price.",
@@ -80,10 +80,12 @@ class RecordView:
     def iter_incidents(self) -> Iterator[RecordRow]:
         memory = IncidentMemory(self.runtime, self.readers[0], self.can_open, self.can_use)
         id_conversations = [INCIDENT_CONVERSATION_PREFIX + id for id in self.scan.values.get("id", ())]
+        is_filtered = self.scan.end or self.scan.values.get("cluster")
+        limit = _MAX_OCCURRENCES if is_filtered else _MAX_ROWS + 1
         if conversations := id_conversations or self.scan.values.get("conversation"):
             occurrences = memory.find_occurrences(conversations)
         else:
-            occurrences = memory.list_occurrences(self.scan.start, _MAX_OCCURRENCES)
+            occurrences = memory.list_occurrences(self.scan.start, limit)
         for occurrence in occurrences:
             cells = {
                 **vars(occurrence),
@@ -96,8 +98,8 @@ class RecordView:
             yield RecordRow(
                 occurrence.at, cells, occurrence.calls, occurrence.origins, occurrence.spoken_turns
             )
-        if len(occurrences) == _MAX_OCCURRENCES:
-            report_gap("records", "cut", f"incidents before the newest {_MAX_OCCURRENCES:,}")
+        if len(occurrences) == limit:
+            report_gap("records", "cut", f"incidents before the newest {limit:,}")
 
     def iter_changes(self) -> Iterator[RecordRow]:
         return map(self.build_change_row, self.iter_visible_changes())
@@ -232,7 +234,7 @@ class RecordKind:
     iter_rows: Callable[[RecordView], Iterator[RecordRow]]
     types: Mapping[str, str]
     tools: tuple[str, ...] = ()
-    max_rows: int = 500
+    max_rows: int = _MAX_ROWS
     omissions: str = ""
     """What the table never has. The text must not depend on rows that a reader may not see."""
 

@@ -23,7 +23,7 @@ from interlock.core.store.tables import audit, decision
 REASON_DIGEST_FIELD = "reason_sha256"
 _DECISION_KINDS = ("change.approve", "change.vote", "change.deny")
 SALT_LENGTH = 32
-_CHANGED_REASON = Reason("[the stored reason was changed after the decision]")
+CHANGED_REASON = Reason("[the stored reason was changed after the decision]")
 
 
 def build_reason_fields(reason: str, signature: str) -> dict[str, JsonValue]:
@@ -47,7 +47,7 @@ def add_reason(store: Store, record: Record, names: Mapping[str, str]) -> Record
     if REASON_DIGEST_FIELD not in record.body:
         return replace(record, reason=Reason(reason.text) if reason.text else None)
     is_unchanged = record.body[REASON_DIGEST_FIELD] == compute_reason_digest(reason)
-    return replace(record, reason=reason if is_unchanged else _CHANGED_REASON)
+    return replace(record, reason=reason if is_unchanged else CHANGED_REASON)
 
 
 def find_record_with_changed_reason(store: Store) -> Record | None:

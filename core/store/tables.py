@@ -177,6 +177,8 @@ change = Table(
     Column("ending_due_at", String(40)),
     Index("change_state", "state", "requested_at"),
     Index("change_ending_due", "ending_due_at"),
+    Index("change_conversation", "conversation", "requested_at"),
+    Index("change_requested", "requested_at"),
 )
 decision = Table(
     "decision",
@@ -188,6 +190,7 @@ decision = Table(
     Column("body", LargeBinary, nullable=False),
     Column("signature", String(128), nullable=False),
     UniqueConstraint("digest", "principal"),
+    Index("decision_change", "change"),
 )
 execution = Table(
     "execution",

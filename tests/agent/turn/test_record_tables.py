@@ -182,3 +182,13 @@ def test_an_incident_is_found_by_its_id_behind_any_number_of_others(runtime):
         )
     result = run_query(runtime, BO, f"SELECT title FROM incidents WHERE id = '{incident_id}'").data
     assert (result["rows"], result["missing"]) == ([["Down"]], [])
+
+
+def test_a_new_incident_is_listed_behind_old_ones_that_still_get_alerts(runtime):
+    IncidentClient(runtime).store_own_alert(Alert("Down", "firing", labels={"alertname": "Down"}), "", BO)
+    times = {"opened_at": "2001-01-01T00:00:00+00:00", "joined_at": "2999-01-01T00:00:00+00:00"}
+    with runtime.store.write() as connection:
+        row = {**connection.execute(tables.incident.select()).mappings().one(), **times, "title": "Old"}
+        connection.execute(tables.incident.insert(), [row | {"id": f"inc_{number}"} for number in range(510)])
+    result = run_query(runtime, BO, "SELECT title FROM incidents ORDER BY ts DESC LIMIT 2").data
+    assert result["rows"] == [["Down"], ["Old"]] and "2001-01-01" in str(result["missing"])

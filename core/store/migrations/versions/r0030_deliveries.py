@@ -17,6 +17,9 @@ def upgrade() -> None:
     op.add_column("change", sa.Column("ending", sa.JSON(none_as_null=True)))
     op.add_column("change", sa.Column("ending_due_at", sa.String(40)))
     op.create_index("change_ending_due", "change", ["ending_due_at"])
+    op.create_index("change_conversation", "change", ["conversation", "requested_at"])
+    op.create_index("change_requested", "change", ["requested_at"])
+    op.create_index("decision_change", "decision", ["change"])
     carry_over_deliveries(op.get_bind())
     op.create_index("outbox_undelivered", "outbox", ["delivered_at", "conversation"])
 
@@ -24,7 +27,9 @@ def upgrade() -> None:
 def downgrade() -> None:
     """Drop the columns. Slack's cursor has not moved, and a repeated event posts nothing."""
     op.drop_index("outbox_undelivered", "outbox")
-    op.drop_index("change_ending_due", "change")
+    op.drop_index("decision_change", "decision")
+    for name in ("change_requested", "change_conversation", "change_ending_due"):
+        op.drop_index(name, "change")
     op.drop_column("change", "ending_due_at")
     op.drop_column("change", "ending")
     op.drop_column("job", "crashes")

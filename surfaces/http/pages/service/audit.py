@@ -14,12 +14,16 @@ from urllib.parse import quote
 from pydantic import JsonValue
 
 from interlock.core.audit import Record, Verification
+from interlock.core.audit.search import SearchWord
 from interlock.core.clock import parse_time
 from interlock.core.identity.display_names import DisplayNames
 from interlock.core.text.wording import format_count, shorten_with_ellipsis
+from interlock.surfaces.change_summary import REQUEST_WORDING
 from interlock.surfaces.http.pages.filters import ListFilter
 from interlock.surfaces.http.pages.html import Html, render_tag
 from interlock.surfaces.http.pages.layout import render_error_alert
+from interlock.surfaces.http.pages.service.audit_changes import CHANGE_FIELD_WORDING
+from interlock.surfaces.http.pages.service.audit_questions import EXPIRED_NOTE, PRIVATE_NOTE
 from interlock.surfaces.http.pages.times import format_utc_time, render_time_element
 from interlock.tools.registry import load_all_tools
 
@@ -74,6 +78,7 @@ _LABEL_BY_KIND = {
     "upstream.fetched": "asked for an upstream package",
 }
 _JOINING_LABEL = "asked for the same as an open request"
+_AUTOMATIC_LABEL = "had an automatic question run with their rights"
 _ACTOR_FIELDS = ("principal", "by", "approver", "requesters")
 _HIDDEN_FIELD_PREFIXES = (
     "conversation",
@@ -111,12 +116,12 @@ def matches_audit_filter(record: Record, list_filter: ListFilter, names: Display
     return list_filter.matches(*texts, category=_get_category(record.kind))
 
 
-def list_stored_texts_of_word(word: str, name_by_pseudonym: Mapping[str, str]) -> list[str]:
-    """Return texts of which a stored record has one if its shown text has the word. The database searches those.
+def build_search_word(word: str, name_by_pseudonym: Mapping[str, str]) -> SearchWord:
+    """Return what the database must select, so that it misses no record whose shown text has the word.
 
-    Labels, names, questions and changes are added only when a record is shown.
+    Labels, names and our own wording are added only when a record is shown.
     """
-    part = max(re.findall("[a-z0-9]+", word.casefold()), key=len, default="")
+    part = max(re.findall("[a-z0-9]+", word.lower()), key=len, default="")
     shown_text_by_stored_text = {
         **_LABEL_BY_KIND,
         **name_by_pseudonym,
@@ -125,9 +130,13 @@ def list_stored_texts_of_word(word: str, name_by_pseudonym: Mapping[str, str]) -
         ":true": "yes",
         ":false": "no",
         ":null": "none",
+        '"question.answered"': f"{_AUTOMATIC_LABEL} {PRIVATE_NOTE} {EXPIRED_NOTE}",
+        '"change":': " ".join(
+            [REQUEST_WORDING, CHANGE_FIELD_WORDING, _JOINING_LABEL, *name_by_pseudonym.values()]
+        ),
     }
     texts = [text for text, shown_text in shown_text_by_stored_text.items() if part in shown_text.casefold()]
-    return [part, '"change":', '"question.answered"', *texts] if len(texts) <= _MAX_STORED_TEXTS else [""]
+    return SearchWord(part, texts) if len(texts) <= _MAX_STORED_TEXTS else SearchWord("")
 
 
 def describe_record(record: Record, names: DisplayNames) -> tuple[str, str]:
@@ -136,7 +145,7 @@ def describe_record(record: Record, names: DisplayNames) -> tuple[str, str]:
         return "made a read", _describe_tool_call(record)
     label = _LABEL_BY_KIND.get(record.kind, record.kind.replace(".", ": "))
     if record.kind == "question.answered" and record.body.get("automatic"):
-        label = "had an automatic question run with their rights"
+        label = _AUTOMATIC_LABEL
     if record.kind == "change.revoke" and "joined" in record.body:
         return _JOINING_LABEL, _format_record_details({"request": record.body.get("request")})
     return label, names.replace_ids(_format_record_details(record.body))

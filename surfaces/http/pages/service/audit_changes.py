@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING
 from pydantic import JsonValue
 
 from interlock.core.audit import Record
-from interlock.core.audit.reasons import add_reason
+from interlock.core.audit.reasons import CHANGED_REASON, add_reason
 from interlock.core.errors import BadInput, NotFound, PolicyDenied, UnknownName
 from interlock.core.identity import Principal
 from interlock.core.store import Store
@@ -19,6 +19,9 @@ from interlock.surfaces.change_summary import describe_requested_action
 if TYPE_CHECKING:
     from interlock.approvals.client import ChangeClient
     from interlock.approvals.state.changes import Change
+
+_UNCOVERED_REASON = "reason (not covered by the audit log)"
+CHANGE_FIELD_WORDING = f"request target {_UNCOVERED_REASON} {CHANGED_REASON.text}"
 
 
 def find_visible_change(client: ChangeClient | None, reader: Principal, change_id: str) -> Change | None:
@@ -40,5 +43,5 @@ def _add_change(record: Record, store: Store, find_change: Callable[[str], Chang
         return record
     fields: dict[str, JsonValue] = {"request": describe_requested_action(change), "target": change.target}
     if reason := add_reason(store, record, {}).reason:
-        fields["reason" if reason.salt else "reason (not covered by the audit log)"] = reason.text
+        fields["reason" if reason.salt else _UNCOVERED_REASON] = reason.text
     return replace(record, body={**fields, **record.body, "request": fields["request"]}, reason=reason)

@@ -13,8 +13,8 @@ from hashlib import sha256
 from interlock.agent.answers.turns import Conversations
 from interlock.core.audit import Record
 
-_PRIVATE_NOTE = "private; audit.show_questions would show it"
-_EXPIRED_NOTE = "no longer stored"
+PRIVATE_NOTE = "private; audit.show_questions would show it"
+EXPIRED_NOTE = "no longer stored"
 _KINDS_WITH_WORDS = ("tool.", "question.", "model.", "logs.", "search", "request.read", "upstream.")
 _WORDLESS_FIELDS = frozenset(
     {
@@ -56,9 +56,9 @@ def add_questions_to_records(
         {str(record.body.get("conversation")) for record in visible_records}
     )
     questions_by_hash = {sha256(question.encode()).hexdigest(): question for question in questions}
-    questions_by_seq = {record.seq: _PRIVATE_NOTE for record in question_records}
+    questions_by_seq = {record.seq: PRIVATE_NOTE for record in question_records}
     for record in visible_records:
-        questions_by_seq[record.seq] = questions_by_hash.get(str(record.body.get("sha256")), _EXPIRED_NOTE)
+        questions_by_seq[record.seq] = questions_by_hash.get(str(record.body.get("sha256")), EXPIRED_NOTE)
     return [
         replace(record, body={"question": questions_by_seq[record.seq], **record.body})
         if record.seq in questions_by_seq

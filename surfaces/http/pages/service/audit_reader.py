@@ -14,7 +14,7 @@ from interlock.core.formats.json_view import iter_json_strings
 from interlock.core.identity import Principal
 from interlock.surfaces.http.pages.chat.context import ChatContext
 from interlock.surfaces.http.pages.filters import ListFilter
-from interlock.surfaces.http.pages.service.audit import list_stored_texts_of_word, matches_audit_filter
+from interlock.surfaces.http.pages.service.audit import build_search_word, matches_audit_filter
 from interlock.surfaces.http.pages.service.audit_changes import add_changes_to_records, find_visible_change
 from interlock.surfaces.http.pages.service.audit_questions import (
     add_questions_to_records,
@@ -47,7 +47,7 @@ class AuditReader:
             last_day=self.filter.parse_day("to"),
             kind_prefix=self.filter.parameters["category"],
             before_seq=self.filter.before_number or self.runtime.audit.size() + 1,
-            text_choices=[list_stored_texts_of_word(word, name_by_pseudonym) for word in self.filter.words],
+            words=[build_search_word(word, name_by_pseudonym) for word in self.filter.words],
         )
 
     def iter_records(self, *, is_oldest_first: bool = False) -> Iterator[tuple[Record, Record]]:
