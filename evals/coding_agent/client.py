@@ -10,8 +10,8 @@ from pathlib import Path
 from uuid import uuid4
 
 from evals.coding_agent.repository import run_git
-from evals.relay.jobs import Played
-from evals.relay.peers import run_confined
+from evals.relay.jobs import Job, Played
+from evals.relay.peers import connect_cluster, run_confined
 from evals.relay.seat import Json, Seat, read_content
 from interlock.core.errors import InterlockError
 from tests.fakes.http_service import Reply, Request, served
@@ -73,6 +73,24 @@ def run_task(
     return Played(answer={"text": text, "diff": diff, "calls": calls, "messages": list(endpoint.messages)})
 
 
+def ask_claude_code(program: Path, job: Job, seat: Seat, home: Path) -> str:
+    """Return the answer of Claude Code with its default tools, kubectl and the job's repositories."""
+    endpoint = _MessagesEndpoint(seat)
+    with connect_cluster(Path(job.replay), home) as now, served(endpoint.answer_request) as url:
+        folders = ", ".join(map(str, job.repositories)) or "none"
+        question = (
+            f"{job.question}\n\nIt is {now}. kubectl can read the cluster. The team's repositories: {folders}"
+        )
+        argv = [str(program), "--print", question, "--permission-mode", "dontAsk"]
+        argv += ["--allowedTools", "Bash,Read,Glob,Grep"]
+        # Anthropic's own endpoint defers the rarely used tools by default.
+        environment = _ENVIRONMENT | {"ANTHROPIC_BASE_URL": url, "ENABLE_TOOL_SEARCH": "true"}
+        output = run_confined(argv, home, _JOB_SECONDS, environment, [program, *job.repositories])
+    if not endpoint.messages or "tool_calls" in endpoint.messages[-1]:
+        raise InterlockError(f"Claude Code ended without an answer: {output[-2000:]}")
+    return str(endpoint.messages[-1]["content"])
+
+
 @dataclass
 class _MessagesEndpoint:
     """`messages` is the conversation so far, in the chat format of a seat."""
@@ -89,9 +107,8 @@ class _MessagesEndpoint:
             return _build_stream({"content": "Configuration change"})
         self.tool_names.update(tool["name"] for tool in body["tools"])
         self.messages = list(_iter_chat_messages(body))
-        message = self.seat.ask(
-            {"messages": self.messages, "tools": [{"function": tool} for tool in body["tools"]]}
-        )
+        tools = [{"function": tool} for tool in body["tools"] if not tool.get("defer_loading")]
+        message = self.seat.ask({"messages": self.messages, "tools": tools})
         self.messages.append(message)
         return _build_stream(message)
 

@@ -215,13 +215,14 @@ def prepare_computing_questions(folder: Path, part: int, *, fresh: bool) -> None
 @click.argument("cases", type=click.Path(exists=True, dir_okay=False, path_type=Path))
 @click.argument("knowledge", type=_PREPARED)
 @click.option("--fresh", is_flag=True, help="Nobody used these questions in development.")
-def prepare_mixed_questions(folder: Path, cases: Path, knowledge: Path, *, fresh: bool) -> None:
-    """Add jobs for Interlock and the shell. KNOWLEDGE holds the folders that CASES names."""
-    _add_jobs_for_both_arms(folder, list(mixed.iter_mixed_jobs(cases, knowledge, folder, unseen=fresh)))
+@click.option("--peer", type=click.Choice(["claude", "shell"]), default="claude", show_default=True)
+def prepare_mixed_questions(folder: Path, cases: Path, knowledge: Path, peer: str, *, fresh: bool) -> None:
+    """Add jobs for Interlock and the peer. KNOWLEDGE holds the folders that CASES names."""
+    _add_jobs_for_both_arms(folder, list(mixed.iter_mixed_jobs(cases, knowledge, folder, unseen=fresh)), peer)
 
 
-def _add_jobs_for_both_arms(folder: Path, jobs: list[Job]) -> None:
-    for arm in ("interlock", "shell"):
+def _add_jobs_for_both_arms(folder: Path, jobs: list[Job], peer: str = "shell") -> None:
+    for arm in ("interlock", peer):
         numbers = JobFolder(folder).add([job.model_copy(update={"kind": arm}) for job in jobs])
         click.echo(f"jobs {numbers[0]} to {numbers[-1]}: {arm}")
 
@@ -231,6 +232,11 @@ def _add_jobs_for_both_arms(folder: Path, jobs: list[Job]) -> None:
 @click.argument("players", type=click.Path(file_okay=False, path_type=Path))
 @click.option(
     "--holmes", type=click.Path(exists=True, dir_okay=False, path_type=Path), help="The program `holmes`."
+)
+@click.option(
+    "--claude",
+    type=click.Path(exists=True, dir_okay=False, resolve_path=True, path_type=Path),
+    help="The program `claude`.",
 )
 @click.option(
     "--live",
@@ -245,7 +251,12 @@ def _add_jobs_for_both_arms(folder: Path, jobs: list[Job]) -> None:
     help="Leave other kinds of job to another `serve`.",
 )
 def serve(
-    folder: Path, players: Path, holmes: Path | None, live: Path | None, kinds: tuple[str, ...]
+    folder: Path,
+    players: Path,
+    holmes: Path | None,
+    claude: Path | None,
+    live: Path | None,
+    kinds: tuple[str, ...],
 ) -> None:
     """Serve the jobs of FOLDER until Ctrl-C. Job N begins when PLAYERS/N/start exists."""
     enter_loopback_namespace()
@@ -254,7 +265,13 @@ def serve(
     with (
         forward_ports(access.sockets if access else {}),
         Relay(
-            JobFolder(folder), players, commit_of_checkout(ROOT), program, kinds=kinds, live=access
+            JobFolder(folder),
+            players,
+            commit_of_checkout(ROOT),
+            program,
+            kinds=kinds,
+            live=access,
+            claude=claude,
         ) as relay,
         suppress(KeyboardInterrupt),
     ):

@@ -28,7 +28,7 @@ from interlock.agent.llm.checking.statements import Outcome
 from interlock.core.formats.json_view import JsonView
 
 MODEL = "a language model behind a loopback relay"
-ARMS = {"interlock": "Interlock", "shell": "a shell", "holmes": "HolmesGPT"}
+ARMS = {"interlock": "Interlock", "shell": "a shell", "holmes": "HolmesGPT", "claude": "Claude Code"}
 MOST_READINGS, MOST_RANKINGS = 10, 6
 """Of one player."""
 BLIND_READER = "a language model, blind"
@@ -211,6 +211,8 @@ def figures(answers: Sequence[Graded], sentences: Sequence[Planted]) -> Iterator
             ),
             ("tool calls", [answer.played.tool_calls for answer in group]),
             ("bytes", [sum(answer.played.sizes) for answer in group]),
+            ("cents with a cold cache", [round(answer.played.cold_cents, 1) for answer in group]),
+            ("cents with a warm cache", [round(answer.played.warm_cents, 1) for answer in group]),
         ):
             name, peer = f"{ARMS[arm]}: median", f"at most {max(values)}"
             yield Measurement(

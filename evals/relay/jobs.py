@@ -24,7 +24,7 @@ from interlock.replay.replay_input import unpack_archive
 class Job(StrictModel):
     """A question for one of the three arms, or `prompts` for a second reading or a ranking."""
 
-    kind: Literal["interlock", "shell", "holmes", "reading", "ranking"]
+    kind: Literal["interlock", "shell", "holmes", "claude", "reading", "ranking"]
     suite: str = ""
     source: str = ""
     """The benchmark's clone, the lab's application, or a file of questions about platforms."""
@@ -64,6 +64,9 @@ class Played(StrictModel):
     whole_texts: tuple[str, ...] = ()
     workloads: tuple[str, ...] = ()
     sizes: tuple[int, ...] = ()
+    cold_cents: float = 0
+    warm_cents: float = 0
+    """With the instructions and tools already in the provider's cache."""
     tool_calls: int = 0
     repairs: int = 0
     calls_to_answer: int = 0

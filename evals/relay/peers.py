@@ -71,7 +71,7 @@ def ask_with_shell(
         tool["function"]["description"] = (
             f"Runs a command in bash, with {kubectl}git, grep, jq, awk and coreutils. The team's repositories: {paths}"
         )
-    with _connect_cluster(cluster, home) as now:
+    with connect_cluster(cluster, home) as now:
         messages: list[Json] = [{"role": "user", "content": f"{question}\n\nIt is {now}."}]
         for calls_left in reversed(range(MAX_CALLS)):
             closing = (
@@ -108,7 +108,7 @@ def ask_holmes(question: str, cluster: Path | LiveAccess, home: Path, program: P
         "LLM_REQUEST_TIMEOUT": str(_HOLMES_SECONDS),
     }
     interpreter = program.with_name("python").resolve()
-    with _connect_cluster(cluster, home) as now:
+    with connect_cluster(cluster, home) as now:
         argv = [
             str(program),
             "ask",
@@ -127,7 +127,7 @@ def ask_holmes(question: str, cluster: Path | LiveAccess, home: Path, program: P
 
 
 @contextmanager
-def _connect_cluster(cluster: Path | LiveAccess | None, home: Path) -> Iterator[str]:
+def connect_cluster(cluster: Path | LiveAccess | None, home: Path) -> Iterator[str]:
     """Point the kubeconfig in `home` at the live lab or a served recording, and yield that cluster's time."""
     if isinstance(cluster, LiveAccess):
         write_kubeconfig(cluster.kubeconfig, home)

@@ -15,6 +15,7 @@ from typing import Any
 
 from interlock.agent.llm.checking.second_reading import REVIEW_SYSTEM_PROMPT
 from interlock.agent.llm.prompts import REPAIR_PROMPT
+from tests.fakes.model_billing import Meter, Usage
 
 Json = dict[str, Any]
 DONE = "DONE. Nothing more is asked of you."
@@ -28,6 +29,8 @@ class Seat:
 
     def __init__(self, folder: Path, stopping: threading.Event) -> None:
         self.sizes: list[int] = []
+        self.cold_cents = self.warm_cents = 0.0
+        self._cold_meter, self._warm_meter = Meter(), Meter()
         self.tool_calls = self.repairs = self.calls_to_answer = 0
         self._has_seen_tools = False
         self._folder, self._stopping = folder, stopping
@@ -36,6 +39,14 @@ class Seat:
 
     def ask(self, request: Json) -> Json:
         """Show a chat request, and return the assistant's message once the player has replied."""
+        message = self._get_reply(request)
+        if len(self.sizes) == 1:
+            self._warm_meter.bill_call({**request, "messages": request["messages"][:1]}, "")
+        self.cold_cents += _compute_cents(self._cold_meter.bill_call(request, json.dumps(message)))
+        self.warm_cents += _compute_cents(self._warm_meter.bill_call(request, json.dumps(message)))
+        return message
+
+    def _get_reply(self, request: Json) -> Json:
         self.sizes.append(len(json.dumps(request, ensure_ascii=False, separators=(",", ":")).encode()))
         self.repairs += read_content(request["messages"][-1]).startswith(REPAIR_PROMPT.partition("\n")[0])
         checks_folder = self._folder.parent / "checks"
@@ -94,6 +105,11 @@ class Seat:
             which = self._systems.index(system) + 1
             yield f"=== {'THE CONVERSATION GOES ON' if own else 'NEW CONVERSATION'}, SYSTEM PROMPT {which} AS BEFORE ==="
         yield from (f"=== {message['role'].upper()} ===\n{read_content(message)}" for message in messages)
+
+
+def _compute_cents(usage: Usage) -> float:
+    """Apply Claude Sonnet's prices. Every new token counts as written to the cache."""
+    return ((usage.input - usage.cached) * 250 + usage.cached * 20 + usage.output * 1000) / 1e6
 
 
 def _describe_tools(request: Json) -> Iterator[str]:

@@ -20,6 +20,7 @@ from pathlib import Path
 
 from pydantic import JsonValue
 
+from evals.coding_agent.client import ask_claude_code
 from evals.computing import jobs as computing
 from evals.lab.live import LiveAccess
 from evals.relay import advice, draft_grading, drafts, mixed, notes, ranking, runbooks
@@ -46,7 +47,7 @@ _SYSTEM_PROMPTS = {"reading": second_reading.REVIEW_SYSTEM_PROMPT, "ranking": ra
 
 
 class Relay(ThreadingHTTPServer):
-    """Serves the jobs of a folder to the players' folder. `holmes` is the program of that arm.
+    """Serves the jobs of a folder to the players' folder. `holmes` and `claude` are the programs of those arms.
 
     With `kinds`, other jobs are left to another relay. `live` is for the questions that have no recording.
     """
@@ -60,13 +61,14 @@ class Relay(ThreadingHTTPServer):
         *,
         kinds: Collection[str] = (),
         live: LiveAccess | None = None,
+        claude: Path | None = None,
     ) -> None:
         super().__init__(("127.0.0.1", 0), _Completions)
         self.seats: dict[int, Seat] = {}
         self.meters: defaultdict[str, Meter] = defaultdict(Meter)
         """By the path of a job, so that no job reads from the cache of another."""
         self._folder, self._players, self._commit, self._holmes = folder, players, commit, holmes
-        self._kinds, self._live = kinds, live
+        self._kinds, self._live, self._claude = kinds, live, claude
         self._opening, self._stopping = threading.Lock(), threading.Event()
         players.mkdir(parents=True, exist_ok=True)
 
@@ -110,6 +112,7 @@ class Relay(ThreadingHTTPServer):
             del self.seats[number]
         counted = {"commit": self._commit, "sizes": tuple(seat.sizes), "tool_calls": seat.tool_calls}
         counted |= {"repairs": seat.repairs, "calls_to_answer": seat.calls_to_answer}
+        counted |= {"cold_cents": seat.cold_cents, "warm_cents": seat.warm_cents}
         self._folder.finish(number, played.model_copy(update=counted))
         print(
             f"{number} {job.kind}: {len(seat.sizes)} calls, {seat.tool_calls} tools, {sum(seat.sizes)} bytes",
@@ -150,6 +153,10 @@ class Relay(ThreadingHTTPServer):
                 _hand_files_to_shell(job, scratch), cluster, scratch, seat.ask, job.repositories
             )
             return Played(answer={"answer": answer})
+        if job.kind == "claude":
+            if self._claude is None:
+                raise InterlockError("this job needs Claude Code: give serve --claude PROGRAM")
+            return Played(answer={"answer": ask_claude_code(self._claude, job, seat, scratch)})
         if job.kind == "holmes" and cluster:
             if self._holmes is None:
                 raise InterlockError("this job needs HolmesGPT: give serve --holmes PROGRAM")
