@@ -40,9 +40,9 @@ def build_sized_result(
     if caller.notes:
         reply = replace(reply, fields={**reply.fields, "settings": "; ".join(caller.notes)})
     settings = runtime.settings.get_section(McpSettings)
-    if reply.measure_bytes() <= settings.max_result_bytes:
-        return reply.build_result()
-    short_reply = _shorten_reply(reply, settings.max_result_bytes, runtime, caller, keeps_end=keeps_end)
+    short_reply = reply
+    if reply.measure_bytes() > settings.max_result_bytes:
+        short_reply = _shorten_reply(reply, settings.max_result_bytes, runtime, caller, keeps_end=keeps_end)
     result = short_reply.build_result()
     if not caller.is_coding_agent and "max_result_bytes" not in settings.model_fields_set:
         program_reply = _limit_evidence_text(reply, short_reply, keeps_end=keeps_end)
@@ -53,17 +53,15 @@ def build_sized_result(
 def _limit_evidence_text(reply: Reply, short_reply: Reply, *, keeps_end: bool) -> Reply:
     """Keep every field and an answer whole. A tool's text has no bound, so it gets the limit of all evidence.
 
-    The paging fields stay even if nothing is cut, because programs for 0.3.0 expect them on a result of this size.
+    The paging fields are always there, so that a result's shape does not depend on its size.
     """
     text = reply.text
     if reply.text_field == "text" and len(text.encode()) > DEFAULT_MAX_RESULT_BYTES:
         text = _cut_text(text, DEFAULT_MAX_RESULT_BYTES, keeps_end=keeps_end)
     omitted_bytes = len(reply.text.encode()) - len(text.encode())
-    fields: dict[str, JsonValue] = {
-        **reply.fields,
-        "truncated": text != reply.text,
-        "omitted_bytes": omitted_bytes,
-    }
+    fields: dict[str, JsonValue] = {"truncated": False, "omitted_bytes": 0, "next": None, **reply.fields}
+    if omitted_bytes:
+        fields |= {"truncated": True, "omitted_bytes": omitted_bytes}
     if isinstance(next_page := short_reply.fields.get("next"), dict):
         offset = len(commonprefix([reply.text, text]))  # noqa: RUF071 - not paths
         fields["next"] = {**next_page, "offset": offset}
