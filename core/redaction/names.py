@@ -11,7 +11,7 @@ from __future__ import annotations
 import re
 from collections.abc import Sequence
 from enum import IntEnum
-from functools import lru_cache
+from functools import cache, lru_cache
 from itertools import takewhile
 
 
@@ -135,6 +135,13 @@ def may_name_secret(name: str) -> bool:
     return any(
         _rate_last_words(name_words[:end]) is SecretLikelihood.SURE for end in range(1, len(name_words))
     )
+
+
+@cache
+def compile_secret_name_prefilter() -> re.Pattern[str]:
+    """Match the lower case of each text that is or starts with a `SURE` name, also if a remark or an odd sign splits it."""
+    words = {"key", WRITE_ONLY_SUFFIX, *_SECRET_WORDS, *_SECRET_WORD_ENDINGS, *dict(_SECRET_WORD_PAIRS)}
+    return re.compile("|".join([*sorted(words), r"\(", "[^ -~]"]))
 
 
 def is_password_topic(name: str) -> bool:

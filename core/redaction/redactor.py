@@ -62,7 +62,7 @@ from interlock.core.redaction.rules.addresses import (
     extract_connection_address,
     narrow_connection_strings,
 )
-from interlock.core.redaction.rules.documents import find_decoded_cell_secrets
+from interlock.core.redaction.rules.documents import find_decoded_cell_secrets, map_secret_names
 from interlock.core.redaction.rules.people import read_marked_value
 from interlock.core.redaction.scan import (
     decode_base64_text,
@@ -300,12 +300,23 @@ class Redactor:
         redacted_text, _ = self._redact_until_stable(_TEXT_SEPARATOR.join(texts), frozenset())
         return redacted_text.split(_TEXT_SEPARATOR)
 
-    def clean_rows(self, rows: Sequence[Sequence[str]]) -> list[list[str]]:
-        """Redact the decoded cells of a table, each alone and with its row and column. The table keeps its shape."""
-        visible_cells = {cell: strip_control_characters(cell).text for cell in set(chain.from_iterable(rows))}
-        rows = [list(map(visible_cells.__getitem__, row)) for row in rows if row]
+    def clean_rows(
+        self, rows: Sequence[list[str]], names: Mapping[str, str] | None = None
+    ) -> list[list[str]]:
+        """Redact the decoded cells of a table, each alone and with its row and column. The table keeps its shape.
+
+        `names` is the result of `map_secret_names` for all cells, if the caller has it.
+        """
+        rows = list(filter(None, rows))
         cells = list(chain.from_iterable(rows))
-        matches_by_index, copy_values = self._find_secrets_across_cells(rows)
+        joined_text = " ".join(cells)
+        if strip_control_characters(joined_text).text != joined_text:
+            visible_cells = {cell: strip_control_characters(cell).text for cell in set(cells)}
+            rows = [list(map(visible_cells.__getitem__, row)) for row in rows]
+            cells = list(chain.from_iterable(rows))
+            names = names and {visible_cells[cell]: name for cell, name in names.items()}
+        names = map_secret_names(cells) if names is None else names
+        matches_by_index, copy_values = self._find_secrets_across_cells(rows, names)
         # Equal cells are redacted once, unless their row or column hides a part of one.
         distinct_cells = list(dict.fromkeys(cells))
         texts = [*(cells[index] for index in matches_by_index), *distinct_cells]
@@ -315,6 +326,8 @@ class Redactor:
             for match in matches
         ]
         redacted_texts = self._redact_cells(texts, known_matches, copy_values)
+        if redacted_texts == texts:
+            return rows
         redacted_by_cell = dict(zip(distinct_cells, redacted_texts[len(matches_by_index) :], strict=False))
         cells = list(map(redacted_by_cell.__getitem__, cells))
         for index, text in zip(matches_by_index, redacted_texts, strict=False):
@@ -323,7 +336,7 @@ class Redactor:
         return [list(islice(remaining_cells, len(row))) for row in rows]
 
     def _find_secrets_across_cells(
-        self, rows: Sequence[Sequence[str]]
+        self, rows: Sequence[Sequence[str]], names: Mapping[str, str]
     ) -> tuple[dict[int, list[SecretMatch]], set[str]]:
         """Read the rows as lines. Return the matches within each cell by its index, and the secrets that may have copies."""
         lines = (" \0 ".join(row).replace("\t", " ").replace("\n", " ") for row in rows)
@@ -331,7 +344,9 @@ class Redactor:
         line_redactor = copy(self)
         line_redactor._skipped_rule_ids |= {"csv-column", "email"}  # these read the decoded cells instead
         matches, copy_values = line_redactor._apply_rules(raw, depth=0)
-        matches += exclude_references(raw, list(find_decoded_cell_secrets(rows, raw, len(_TEXT_SEPARATOR))))
+        matches += exclude_references(
+            raw, [*find_decoded_cell_secrets(rows, raw, len(_TEXT_SEPARATOR), names)]
+        )
         if not matches:
             return {}, copy_values
         copy_values |= _select_distinctive_values(raw, matches)

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 from bisect import bisect_right
-from collections.abc import Callable, Iterable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from functools import partial
 from itertools import accumulate, chain
 
@@ -15,6 +15,7 @@ from interlock.core.redaction.model import RANK_CONTEXT, SecretMatch
 from interlock.core.redaction.names import (
     SECRET_NAME_STEMS,
     SecretLikelihood,
+    compile_secret_name_prefilter,
     has_password_word,
     infer_secret_kind,
     is_password_label,
@@ -116,11 +117,11 @@ def find_csv_column_secrets(raw: bytes) -> Iterator[SecretMatch]:
 
 
 def find_decoded_cell_secrets(
-    rows: Sequence[Sequence[str]], raw: bytes, gap_bytes: int
+    rows: Sequence[Sequence[str]], raw: bytes, gap_bytes: int, secret_names: Mapping[str, str]
 ) -> Iterator[SecretMatch]:
     """Do the same for decoded cells, which `raw` joins with `gap_bytes` between them. They can hold lines of CSV."""
     yield from _iter_sheet_secrets(raw.replace(b"\t", b" "))
-    names = {cell.encode(): name for cell, name in map_secret_names(chain.from_iterable(rows)).items()}
+    names = {cell.encode(): name for cell, name in secret_names.items()}
     if names:
         offsets = accumulate((len(cell.encode()) + gap_bytes for row in rows for cell in row), initial=0)
         yield from _iter_cell_secrets(
@@ -130,10 +131,11 @@ def find_decoded_cell_secrets(
 
 def map_secret_names(cells: Iterable[str]) -> dict[str, str]:
     """Return the name in each cell that names a secret."""
+    prefilter = compile_secret_name_prefilter()
     names = {
         cell: _read_secret_name(" ".join(strip_control_characters(cell).text.split()).encode())
         for cell in set(cells)
-        if cell.strip("0123456789.-: ")
+        if prefilter.search(cell.lower())
     }
     return {cell: name for cell, name in names.items() if name}
 

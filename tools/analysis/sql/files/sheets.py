@@ -160,9 +160,11 @@ def _iter_redacted_batches(
     for earlier_rows, batch, later_rows in iter_overlapping_batches(body, batch_bytes):
         leading_rows = [*heading_rows, latest_names, *earlier_rows] if earlier_rows else heading_rows
         # A footer can name a secret that has a copy in the rows.
-        redacted_rows = redactor.clean_rows([*leading_rows, *batch, *later_rows, *body.footer.values()])
+        rows = [*leading_rows, *batch, *later_rows, *body.footer.values()]
+        names = map_secret_names(chain.from_iterable(rows))
+        redacted_rows = redactor.clean_rows(rows, names)
         body_rows = redacted_rows[len(leading_rows) :]
         yield redacted_rows[0], body_rows[: len(batch)], body_rows[len(batch) + len(later_rows) :]
-        if later_rows and (names := map_secret_names(chain.from_iterable(batch))):
+        if later_rows and names:
             for row in batch:
                 latest_names = list(map(names.get, row, latest_names))
