@@ -11,7 +11,7 @@ from __future__ import annotations
 import re
 from collections.abc import Sequence
 from enum import IntEnum
-from functools import cache, lru_cache
+from functools import lru_cache
 from itertools import takewhile
 
 
@@ -137,13 +137,6 @@ def may_name_secret(name: str) -> bool:
     )
 
 
-@cache
-def compile_secret_name_prefilter() -> re.Pattern[str]:
-    """Match the lower case of each text that is or starts with a `SURE` name, also if a remark or an odd sign splits it."""
-    words = {"key", WRITE_ONLY_SUFFIX, *_SECRET_WORDS, *_SECRET_WORD_ENDINGS, *dict(_SECRET_WORD_PAIRS)}
-    return re.compile("|".join([*sorted(words), r"\(", "[^ -~]"]))
-
-
 def is_password_topic(name: str) -> bool:
     """Return whether `password` and two more words begin a name, which then is mostly about passwords."""
     name_words = split_name_into_words(name)
@@ -199,6 +192,11 @@ _SECRET_WORD_PAIRS = {
     ("webhook", "url"), ("security", "code"), ("card", "code"), ("account", "key"), ("verification", "code"),
     ("api", "secret"), ("connect", "sid"), ("pass", "word"), ("pass", "phrase"), ("access", "code"),
 }  # fmt: skip
+_SURE_WORDS = {"keys?", WRITE_ONLY_SUFFIX, *_SECRET_WORDS, *_SECRET_WORD_ENDINGS}
+SURE_NAME_REGEX = (
+    f"(?i:{'|'.join(sorted({*_SURE_WORDS, *map('[^a-z]*'.join, _SECRET_WORD_PAIRS)}))})(?:[^a-z]|$)"
+)
+"""Has a match in every name that is `SURE`, or whose first words are."""
 _POSSIBLE_SECRET_WORDS = {
     "auth",
     "session",

@@ -14,8 +14,8 @@ from interlock.core.redaction.guards import is_common_word, is_password_looking,
 from interlock.core.redaction.model import RANK_CONTEXT, SecretMatch
 from interlock.core.redaction.names import (
     SECRET_NAME_STEMS,
+    SURE_NAME_REGEX,
     SecretLikelihood,
-    compile_secret_name_prefilter,
     has_password_word,
     infer_secret_kind,
     is_password_label,
@@ -131,11 +131,13 @@ def find_decoded_cell_secrets(
 
 def map_secret_names(cells: Iterable[str]) -> dict[str, str]:
     """Return the name in each cell that names a secret."""
-    prefilter = compile_secret_name_prefilter()
+    prefilter = compile_re2_pattern(
+        rf"{SURE_NAME_REGEX}|\(|[^ -~]"
+    )  # a remark or a hidden sign can split a word
     names = {
         cell: _read_secret_name(" ".join(strip_control_characters(cell).text.split()).encode())
         for cell in set(cells)
-        if prefilter.search(cell.lower())
+        if prefilter.search(cell.encode(errors="replace"))
     }
     return {cell: name for cell, name in names.items() if name}
 
