@@ -270,7 +270,12 @@ class ToolRunner:
         return self.hidden_values.conceal_value(self._dependencies.redactor.clean_value(value)[0])
 
     def call_tool(
-        self, name: str, args: Mapping[str, JsonValue], *, accepts_absence: bool = False
+        self,
+        name: str,
+        args: Mapping[str, JsonValue],
+        *,
+        accepts_absence: bool = False,
+        needs_totals: bool = True,
     ) -> Evidence:
         """Call a tool and return its result as evidence.
 
@@ -280,10 +285,15 @@ class ToolRunner:
         refuses the call. An InterlockError from the tool's backend is passed on.
         """
         tool = self._dependencies.extra_tools.get(name) or find_tool(name)
-        return self.call_given_tool(tool, args, accepts_absence=accepts_absence)
+        return self.call_given_tool(tool, args, accepts_absence=accepts_absence, needs_totals=needs_totals)
 
     def call_given_tool(
-        self, tool: Tool[Any], args: Mapping[str, JsonValue], *, accepts_absence: bool = False
+        self,
+        tool: Tool[Any],
+        args: Mapping[str, JsonValue],
+        *,
+        accepts_absence: bool = False,
+        needs_totals: bool = True,
     ) -> Evidence:
         """Do the same as `call_tool`, for a tool that need not be in the registry."""
         validated_args = validate_tool_arguments(tool.name, tool.args, args)
@@ -313,6 +323,7 @@ class ToolRunner:
             learn_pod_secrets=pod_secrets.learn_secrets,
         )
         tool_context = _ToolCallContext(self, tool, redaction, pod_secrets)
+        tool_context.needs_totals = needs_totals
         try:
             self._enforce_policy_decision(request, decision)
             resolved_args = self._resolve_markers(tool, validated_args, argument_uses)
@@ -757,6 +768,7 @@ class _ToolCallContext:
         self._pod_secrets = pod_secrets
         self.clock = runner.clock
         self.redaction = redaction
+        self.needs_totals = True
         self._tool = tool
         self.access_denials = AccessDenials()
         self.reads = ReadLog()

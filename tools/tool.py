@@ -130,6 +130,8 @@ class Context(Protocol):
 
     clock: Clock
     redaction: ReadRedaction
+    needs_totals: bool
+    """False for a model's own call. A search may then stop counting, and say that more may match."""
 
     def get_cluster_reader(self, name: str = "") -> ClusterReads:
         """Return the reader for the named cluster, or for the default cluster.

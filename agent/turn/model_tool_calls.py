@@ -42,7 +42,7 @@ class ModelToolGuard:
             cluster = request.get_text("cluster") or request.get_text("args", "cluster")
             self._require_instructions(cluster or self._require_certain_cluster(), request)
         call_tool = self.reads.origin_tracker.wrap_tool_call(
-            partial(self.reads.tool_runner.call_tool, accepts_absence=True)
+            partial(self.reads.tool_runner.call_tool, accepts_absence=True, needs_totals=False)
         )
         try:
             return call_tool(name, args)

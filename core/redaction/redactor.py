@@ -177,6 +177,12 @@ class Redactor:
             self._remember_spellings(spellings, raw, marker_spans)
         return {spelling.decode() for spelling in (*spellings, *self.find_source_secrets(raw))}
 
+    def has_plain_secret(self, text: str) -> bool:
+        """Return whether a rule finds a secret, without decoding CSV cells or JSON strings. Nothing is noted."""
+        scanner = copy(self)
+        scanner._skipped_rule_ids |= set(_PERSONAL_DATA_KINDS)
+        return any(scanner._apply_rules(strip_control_characters(text).text.encode(), depth=0))
+
     @contextmanager
     def hide_copies_found_in(self, contents: Iterable[bytes]) -> Iterator[bool]:
         """Find the secrets of this call in JSON, and hide them in all texts of the block. Yield whether any is there."""
@@ -344,9 +350,8 @@ class Redactor:
         line_redactor = copy(self)
         line_redactor._skipped_rule_ids |= {"csv-column", "email"}  # these read the decoded cells instead
         matches, copy_values = line_redactor._apply_rules(raw, depth=0)
-        matches += exclude_references(
-            raw, [*find_decoded_cell_secrets(rows, raw, len(_TEXT_SEPARATOR), names)]
-        )
+        cell_matches = find_decoded_cell_secrets(rows, raw, len(_TEXT_SEPARATOR), names)
+        matches += exclude_references(raw, list(cell_matches))
         if not matches:
             return {}, copy_values
         copy_values |= _select_distinctive_values(raw, matches)

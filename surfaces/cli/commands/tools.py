@@ -65,7 +65,8 @@ def call(
     with source.open_runtime() as runtime:
         try:
             tool = runtime.remote.get(name) or find_tool(name)
-            evidence = runtime.call_tool(name, parse_tool_arguments(arguments, tool.args.model_json_schema()))
+            args = parse_tool_arguments(arguments, tool.args.model_json_schema())
+            evidence = runtime.calls(runtime.principal, "").call_tool(name, args, needs_totals=False)
         except UnknownName as error:
             if name.startswith("mcp_") and name not in runtime.remote:
                 error.hint = _UNKNOWN_MCP_TOOL_HINT

@@ -74,6 +74,8 @@ class LogQuery:
     """A lower limit on the lines to read than the store's own."""
     take_plain_lines: Callable[[Sequence[LogLine]], None] | None = field(default=None, compare=False)
     """In place of `take_line`, this may get many lines that hide only e-mail addresses. It must hide those itself."""
+    max_counted: int = 0
+    """At least `limit`, or 0 for all. If more lines match, a store of files only says that older ones may match."""
 
     @property
     def criteria(self) -> LogQuery:
@@ -174,6 +176,7 @@ class LineFilter(Protocol):
     mask_markers: Callable[[str], str]
     learn_secrets: Callable[[str], set[str]]
     """See `Redactor.learn_secrets`."""
+    has_plain_secret: Callable[[str], bool]
     learns_without_hit: bool
     """Whether the call learns the secrets of all skipped lines, and not only of those near a hit."""
 

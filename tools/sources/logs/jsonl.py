@@ -219,26 +219,28 @@ class LineCollector:
     # A line without a time gets the time of the previous line, as the rows of a stack trace do.
     previous_time: datetime | None = None
     private_key_frame: PrivateKeyTracker = field(default_factory=PrivateKeyTracker)
+    skipped_positions: list[tuple[float, tuple[str, int]]] = field(default_factory=list)
+    """The time and place of the last line of each block whose hits were not read."""
     _queue: LineQueue[_Candidate] | None = field(init=False)
-    _skipped_secrets: SkippedSecrets | None = None
+    skipped_secrets: SkippedSecrets | None = None
 
     def __post_init__(self) -> None:
         self._queue = LineQueue(self.query.line_filter) if self.query.line_filter else None
         if self.query.line_filter and self.query.line_filter.learns_from_skipped_lines:
-            self._skipped_secrets = SkippedSecrets(self.query.line_filter, self.query)
+            self.skipped_secrets = SkippedSecrets(self.query.line_filter, self.query)
 
     def start_new_file(self) -> None:
         """Reset the state for a new file, so that its first line does not continue the previous file."""
         self.end_record()
         self.settle_queued_lines(is_end=True)
         self.previous_time, self.private_key_frame = None, PrivateKeyTracker()
-        if self._skipped_secrets:
-            self._skipped_secrets.end_file()
+        if self.skipped_secrets:
+            self.skipped_secrets.end_file()
 
     def start_block(self, contents: Sequence[bytes], lines_before: int) -> None:
         """Announce a block whose lines a prefilter chooses. `contents` are the bytes before, of and after it."""
-        if self._skipped_secrets:
-            self._skipped_secrets.start_block(contents, lines_before)
+        if self.skipped_secrets:
+            self.skipped_secrets.start_block(contents, lines_before)
 
     def add_line(self, line: LogLine | None) -> None:
         """Count a line, and store it if it matches the query.
@@ -250,8 +252,8 @@ class LineCollector:
             self.unparsed_count += 1
             return
         list_copies = None
-        if self._skipped_secrets and self._queue:
-            copies, list_copies = self._skipped_secrets.examine_line(line)
+        if self.skipped_secrets and self._queue:
+            copies, list_copies = self.skipped_secrets.examine_line(line)
             self._queue.add_secrets(copies)
         timestamp = self.previous_time = line.at or self.previous_time
         if self.private_key_frame.is_key_body_line(line.message) or (
@@ -273,8 +275,8 @@ class LineCollector:
         if not (self.query.take_plain_lines and self._queue and self._are_all_wanted(lines)):
             return False
         spellings = set()
-        if self._skipped_secrets:
-            spellings = self._skipped_secrets.learn_around_lines([lines[0].line_no, lines[-1].line_no])
+        if self.skipped_secrets:
+            spellings = self.skipped_secrets.learn_around_lines([lines[0].line_no, lines[-1].line_no])
         if not self._queue.try_pass_batch(lines, spellings):
             return False
         self.scanned += len(lines)

@@ -52,6 +52,7 @@ class RedactedLineFilter:
         self.store_gets_criteria = store_gets_criteria
         text_regex = build_word_prefilter(query)
         self.learn_secrets: Callable[[str], set[str]] = redaction.redactor.learn_secrets
+        self.has_plain_secret: Callable[[str], bool] = redaction.redactor.has_plain_secret
         self.learns_without_hit = query.redacts_every_line or bool(query.regex and not text_regex)
         if (
             query.regex

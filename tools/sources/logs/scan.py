@@ -5,7 +5,8 @@ scan. So only lines that contain the search terms are parsed. For a query withou
 lines and those at the edges of the window are parsed.
 
 Guarantee: the counts and lines are the same as from parsing every line, if lines are at most
-`MAX_TIME_DISORDER` out of order. Memory use is a few blocks.
+`MAX_TIME_DISORDER` out of order. Memory use is a few blocks. Beyond `max_counted` matches, a block that
+names no secret can be skipped. Its newest line is then taken to be its last.
 """
 
 from __future__ import annotations
@@ -45,6 +46,8 @@ _EDGE_BYTES = BLOCK_BYTES // 16
 """Number of bytes at each end of a block that are searched for a line with a time."""
 _MAX_UNDATED_ROWS = 200
 """Maximum number of consecutive lines without a time, such as the rows of a stack trace."""
+_HIT_SAMPLE_BYTES, _MIN_SAMPLE_HITS = BLOCK_BYTES // 8, 64
+"""With fewer hits, parsing them costs less than scanning their block for secrets."""
 _LINES_AFTER_FAILED_BATCH = 4 * BATCH_LINES
 """A log with a secret in every batch would otherwise be parsed twice."""
 
@@ -138,9 +141,28 @@ class FileScan:
             self._collect_block_lines(block, None)
         elif self._takes_plain_lines:
             self._collect_block_in_batches(block)
-        else:
+        elif not self._try_skip_block(block):
             self._collect_block_lines(block, self._prefilter)
         self._previous_block = block.content
+
+    def _try_skip_block(self, block: _Block) -> bool:
+        """Skip a block of many hits that names no secret, if enough lines are counted and many newer hits follow."""
+        collector, query = self._collector, self._collector.query
+        if not (0 < query.max_counted < collector.total and self._prefilter and collector.skipped_secrets):
+            return False
+        hit_count = _MIN_SAMPLE_HITS + query.limit // 4
+        for content in (block.content, block.next_content):
+            hits = iter_matching_block_lines(content[:_HIT_SAMPLE_BYTES], 0, self._prefilter)
+            if len(content) < BLOCK_BYTES or not next(islice(hits, hit_count, None), None):
+                return False
+        times = [*self._find_edge_times(block.content), *self._find_edge_times(block.next_content)]
+        is_in_order = len(times) == 4 and times == sorted(times) and times[-1] <= (query.end or times[-1])
+        if not (is_in_order and collector.skipped_secrets.try_skip_block(hit_count)):
+            return False
+        collector.scanned += block.line_count
+        last_number = block.lines_before + block.line_count
+        collector.skipped_positions.append((times[1].timestamp(), (self._path, last_number)))
+        return True
 
     def _collect_block_in_batches(self, block: _Block) -> None:
         """Take each batch of the line queue at once, or else line by line."""
@@ -256,6 +278,12 @@ class FileScan:
         lines = (self._parse_line(0, row) for row in rows if row.strip() and len(row) < MAX_LINE_BYTES)
         return next((line.at for line in lines if line and line.at), None)
 
+    def _find_edge_times(self, content: bytes) -> list[datetime]:
+        """Return the first and the last time of a block, if its ends have them."""
+        first_rows = iter(content[:_EDGE_BYTES].split(b"\n")[:_MAX_UNDATED_ROWS])
+        last_rows = reversed(content[-_EDGE_BYTES:].split(b"\n")[-_MAX_UNDATED_ROWS:])
+        return [*filter(None, map(self._find_first_timestamp, (first_rows, last_rows)))]
+
     def _is_block_in_time_window(self, block: _Block) -> bool:
         """Return whether all lines of the block are certainly in the window.
 
@@ -263,17 +291,12 @@ class FileScan:
         """
         if b"\n\n" in block.content or b"\n\r\n" in block.content:
             return False  # blank lines do not count
-        first_time = self._find_first_timestamp(
-            iter(block.content[:_EDGE_BYTES].split(b"\n")[:_MAX_UNDATED_ROWS])
-        )
-        last_time = self._find_first_timestamp(
-            reversed(block.content[-_EDGE_BYTES:].split(b"\n")[-_MAX_UNDATED_ROWS:])
-        )
-        if first_time is None or last_time is None:
+        times = self._find_edge_times(block.content)
+        if len(times) < 2:
             return False
         start, end = self._collector.query.start, self._collector.query.end
-        return (start is None or min(first_time, last_time) - MAX_TIME_DISORDER >= start) and (
-            end is None or max(first_time, last_time) + MAX_TIME_DISORDER <= end
+        return (start is None or min(times) - MAX_TIME_DISORDER >= start) and (
+            end is None or max(times) + MAX_TIME_DISORDER <= end
         )
 
 

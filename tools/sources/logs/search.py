@@ -45,6 +45,7 @@ from interlock.tools.sources.logs.sources import LogSources
 from interlock.tools.sources.logs.unknown_origins import describe_unknown_origin
 from interlock.tools.tool import MAX_LOOKBACK_MINUTES, Args, Context, Result, Tool
 
+MAX_SHOWN_LINES = 1000
 _MAX_OLDER_POD_BYTES = 4_000_000
 _MAX_COUNTED_POD_BYTES = 32_000_000
 
@@ -71,7 +72,7 @@ class LogSearchArgs(Args):
     )
     start: str = Field("", description="in place of since_minutes: a time such as 2026-03-02T10:00:00Z")
     end: str = Field("", description="the end of the window, as such a time")
-    limit: int = Field(100, ge=1, le=1000, description="the newest ones, at most so many")
+    limit: int = Field(100, ge=1, le=MAX_SHOWN_LINES, description="the newest ones, at most so many")
     source: str = Field("", description="the one log store to ask; empty: all; `pods`: the pods' own logs")
     regex: str = Field("", description="a regular expression (RE2) that they match")
     labels: Mapping[str, str] = Field(
@@ -155,7 +156,7 @@ class LogSearch(Tool[LogSearchArgs]):
         page = (
             search_logs_excluding_pattern(store, query, args.exclude, context)
             if args.exclude
-            else store.search(query)
+            else store.search(query if context.needs_totals else replace(query, max_counted=MAX_SHOWN_LINES))
         )
         return Result(
             kind="log",

@@ -12,6 +12,7 @@ from collections.abc import Callable, Sequence
 from functools import cache, cached_property
 
 from interlock.core.redaction.engine import compile_re2_pattern
+from interlock.core.redaction.names import SURE_NAME_REGEX
 from interlock.tools.sources.logs.backend import LineFilter, LogLine, LogQuery
 from interlock.tools.sources.logs.line_queue import BATCH_LINES, list_secret_copies
 from interlock.tools.sources.logs.lines import MESSAGE_KEYS, parse_log_line
@@ -22,8 +23,10 @@ _SIMPLE_ROWS_REGEX = r'(?:(?:[\d:.,TZ +-]*(?:DEBUG|INFO|WARN|WARNING|ERROR) .*|\
 """Each line has only a time before its level, or is flat JSON without an escape."""
 _ROW_START = r"""[\s#'<|}\]-]|[\w.*-]+(?:[:,;|]| +[=|])"""
 _WRAPPED_ROW_REGEX = rf'"(?:{"|".join(MESSAGE_KEYS)})": ?"(?:{_ROW_START})'
-
-
+_UNSURE_ROW_REGEX = (
+    rf'{_WRAPPED_ROW_REGEX}|{SURE_NAME_REGEX}|[\\\x1b]|\["|""[^,}}]|\d:\d\d:\d\d[.\dZ+:-]*[,;]\D'
+)
+"""Parsing can reveal a secret near a secret's name, an escape, a list of texts or a cell of CSV."""
 _MAX_HELD_BLOCKS = 16
 CopyLister = Callable[[LogLine], list[str]]
 
@@ -50,6 +53,13 @@ class SkippedSecrets:
         if self._line_filter.learns_without_hit and (self._is_first_block or self._query.redacts_every_line):
             self._block.learn_all_chunks()
         self._is_first_block = False
+
+    def try_skip_block(self, min_hit_count: int) -> bool:
+        """Succeed if no line in or around the block can teach a secret."""
+        if self._block is None or self._block.may_name_secret():
+            return False
+        self._recent_hit_count = min_hit_count  # a higher count would put off later scans
+        return True
 
     def end_file(self) -> None:
         self._block = None
@@ -82,6 +92,11 @@ class _BlockSecrets:
         self._line_filter = line_filter
         self._contents = contents
         self._scans_by_chunk: dict[int, Callable[[], set[str]]] = {}
+
+    def may_name_secret(self) -> bool:
+        content = b"\n".join(self._rows)
+        needs_parsing = not _has_simple_rows(content, _UNSURE_ROW_REGEX)
+        return needs_parsing or self._line_filter.has_plain_secret(content.decode(errors="replace"))
 
     def learn_all_chunks(self) -> None:
         for chunk_number in range(len(self._rows) // _CHUNK_LINES + 1):
@@ -118,10 +133,14 @@ class _BlockSecrets:
         return self._scans_by_chunk[chunk_number]
 
 
+def _has_simple_rows(content: bytes, exception_regex: str) -> bool:
+    is_flat = compile_re2_pattern(_SIMPLE_ROWS_REGEX).fullmatch(content) is not None
+    return is_flat and not compile_re2_pattern(exception_regex).search(content)
+
+
 def _unwrap_rows(content: bytes) -> str:
     text = content.decode(errors="replace")
-    has_simple_rows = compile_re2_pattern(_SIMPLE_ROWS_REGEX).fullmatch(content)
-    if has_simple_rows and not compile_re2_pattern(_WRAPPED_ROW_REGEX).search(content):
+    if _has_simple_rows(content, _WRAPPED_ROW_REGEX):
         return text
     rows = [row.rstrip("\r") for row in text.split("\n") if row]
     return "\n".join(parse_log_line(row).to_log_line("", 0).text for row in rows)

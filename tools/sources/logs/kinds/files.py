@@ -62,7 +62,17 @@ class FileStore:
         self._timeout_seconds = settings.seconds
 
     def search(self, query: LogQuery, may_see: MaySee | None = None) -> LogPage:
-        """Return the newest log lines that match the query."""
+        """Return the newest log lines that match the query.
+
+        Hidden text decides which blocks are skipped. So beyond `max_counted`, the page counts only its own lines.
+        """
+        page = self._search_files(query, may_see)
+        if not 0 < query.max_counted < page.total:
+            return page
+        page = replace(page, total=len(page.lines), has_more=True, withheld_count=int(may_see is not None))
+        return replace(page, outside_window_count=0, newest_outside_window=None, no_namespace_count=0)
+
+    def _search_files(self, query: LogQuery, may_see: MaySee | None) -> LogPage:
         collector = LineCollector(replace(query, labels=(*self._labels, *query.labels)), may_see)
         # Whoever takes every line has a time limit of their own.
         deadline = math.inf if query.take_line else time.monotonic() + self._timeout_seconds
@@ -77,9 +87,12 @@ class FileStore:
                 )
                 break
             self._scan_log_file(path, collector, query.start, deadline)
+        page = collector.build_page()
+        if any(position > collector.newest_lines[0][:2] for position in collector.skipped_positions):
+            return self._search_files(replace(query, max_counted=0), may_see)  # too few newer hits matched
         is_stale = query.start is not None and read_modification_time(files[0]) < query.start.timestamp()
         remarks = (f"no file of {self._name} was written to within the window",) if is_stale else ()
-        return replace(collector.build_page(), searched_stores=(self._name,), remarks=remarks)
+        return replace(page, searched_stores=(self._name,), remarks=remarks)
 
     def check(self) -> str:
         """Return a status text with the number of matching files."""
