@@ -11,15 +11,15 @@ _INTRODUCTION = """# Upgrade notes
 <!-- Generated from agent/setup/doctor/upgrade_notes.yaml by `make docs`. -->
 
 Before you [upgrade](../operate/upgrade.md#upgrade), read the section of each release that is newer than yours.
-The [security fixes](../operate/security-fixes.md) have a page of their own.
+This release's [security fixes](../operate/security-fixes.md) have a page of their own.
 
 This command prints the steps under "What to do" that apply to your settings. Name the version that you ran before:
 
 ```bash
-interlock doctor --since 0.5.0
+interlock doctor --since 0.6.0
 ```
 
-It does not print the "Further steps and changes", so read those here.
+It does not print the "Further steps", so read those here.
 """
 
 
@@ -33,7 +33,7 @@ def _render_release(release: ReleaseNotes) -> str:
     if release.notes:
         lines += ["**What to do**", "", *map(_render_note, release.notes), ""]
     if release.details:
-        lines += ["**Further steps and changes**", "", *map(_render_detail, release.details), ""]
+        lines += ["**Further steps**", "", *map(_render_detail, release.details), ""]
     return "\n".join(lines)
 
 

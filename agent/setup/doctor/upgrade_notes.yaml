@@ -6,11 +6,13 @@
   revision: r0014
   notes: []
   details:
-    - Three releases report this version. These steps are for an upgrade to the last one, 82ca05ea.
-    - Paste the Slack manifest again, for the scopes `files:read`, `mpim:read` and `mpim:history`.
-    - "`interlock logs` exits with 6 when a search may have missed lines. `drift --exit-code` no longer exits with 0 for what it did not compare."
-    - "A policy that allows requests for every action also allows the new pull request actions. Approvers get a direct message in Slack unless you set `slack.approvers_asked: 0`. A change is verified only after `approvals.stable_seconds`."
-    - The commands `python -m interlock.evals.*` and the make targets `bench-*` and `prove-*` are now `python -m evals run NAME`, in a checkout. `python -m evals list` gives the names.
+    - "Three releases report this version. These steps are for an upgrade to the last one, 82ca05ea."
+    - "**Security:** Replace each password that a rollback's approval summary showed from a container's `env` or arguments. Stored summaries stay as they were signed. If you ran 35b23e1a, also rotate passwords in the arguments of command-line clients, and the credential of an API server without TLS."
+    - "**Security:** If you set `agent.base_url` and a fallback model of another provider, rotate the fallback's key, and give it its own `url`. If LangSmith tracing was on, it received evidence."
+    - "Paste the Slack manifest again, for the scopes `files:read`, `mpim:read` and `mpim:history`."
+    - "Check your scripts: `interlock logs` exits with 6 when a search may have missed lines, and `drift --exit-code` fails for what it did not compare."
+    - "Check your policy: a rule that allows requests for every action also allows the pull request actions."
+    - "Approvers get a direct message in Slack. To prevent that, set `slack.approvers_asked: 0`."
 
 - version: 0.2.0
   revision: r0017
@@ -43,12 +45,11 @@
       change: An alert with an unknown cluster label is no longer triaged on the default cluster.
       action: If the label differs from your cluster's name, set clusters.named.NAME.aliases.
   details:
-    - With separate roles, run `interlock store migrate --roles`. The chart does so.
-    - Earlier triages of alerts with an unknown cluster label may be wrong.
-    - With several clusters, a question goes to the cluster where its workload runs. "in prod" selects clusters; write "in namespace prod" for a namespace.
-    - In JSON, `verdict` is null when a language model's conclusion differs from the diagnosis, or when no check explains a reported symptom.
-    - Search indexes are rebuilt once.
-    - The executor's role gains `patch` on ConfigMaps and Services, for `restore-version`. It writes only a ConfigMap's data, a Service's selector and ports, and a CronJob's schedule and job template.
+    - "With separate database roles, run `interlock store migrate --roles`. The chart does so."
+    - "Do not rely on earlier triages of alerts that had an unknown cluster label."
+    - "With several clusters, write \"in namespace prod\" for a namespace, because \"in prod\" selects clusters."
+    - "Let programs accept a `verdict` of null in an answer's JSON."
+    - "The executor's role gains `patch` on ConfigMaps and Services, for `restore-version`."
 
 - version: 0.3.0
   revision: r0020
@@ -100,21 +101,18 @@
       change: The nodes of AKS are now read.
       action: Let the Azure login read the node resource group.
   details:
-    - In a clone, `interlock mcp` also accepts a settings file that you name with `--config`. Without settings, it searches the open workspace.
-    - The size limit of MCP results also applies inside an answer's `verdict`.
-    - With approvals on, MCP clients also ask your provider for `interlock:request`, and an access token's groups count for `policy.access.request`.
-    - "`knowledge.vectors` defaults to `auto`, with which the service searches with an embedded Chroma."
-    - "`llama-index-vector-stores-chroma` is no longer installed."
-    - The restrictions of wiki pages also count the groups of `policy.yaml` and of the SCIM directory, so more people may match.
-    - "`agent.max_seconds` defaults to 600, so SIGTERM and the chart's ingress wait longer for a running question. Reads without a model keep 120 seconds."
-    - "`kubernetes_search` returns similar words only if nothing matches literally. Pass `similar: true` for the earlier ranking."
-    - Migration r0018 reads all stored history, evidence and conversations once, to mask secrets. Search indexes are rebuilt at their next update.
-    - Drafts become pull requests only for the paths in `approvals.forges.NAME.editable`, which is empty. The other pull request actions keep their reach.
-    - A Kafka source uses its `azure` login, which it ignored before.
-    - Until the AWS role has the [new event and Lambda reads](docs/connect/clouds.md#aws), and the Azure login can read the node resource group of AKS, answers name these as not read.
-    - Upgrade a separate approvals service first, because an older one refuses drafts for a source that excludes files.
-    - If a PostgreSQL source uses the role and Secret key of the owner of Interlock's own database, give the source its own login.
-    - Interlock needs Python 3.11 to 3.14, and `make` chooses one.
+    - "**Security:** Indexing a PDF imported Python modules from the current folder. Check machines that indexed in a folder that you do not trust."
+    - "**Security:** Do not paste commands from earlier answers. They run on your current context, and have no warning."
+    - "The migration reads all stored history, evidence and conversations once, to mask secrets. It does not mask backups, recordings, proposals or the audit log."
+    - "Upgrade a separate approvals service first. Interlock needs Python 3.11 to 3.14."
+    - "If a PostgreSQL source uses the login of the owner of Interlock's own database, give the source its own login."
+    - "With approvals on, let your sign-in provider grant MCP clients the scope `interlock:request`."
+    - "Check who is in the groups of `policy.yaml` and of the SCIM directory, because the restrictions of wiki pages now count them too."
+    - "To let drafts become pull requests, list their paths in `approvals.forges.NAME.editable`."
+    - "If your log store needs more than five seconds, raise `agent.source_seconds`."
+    - "A question may take 600 seconds (`agent.max_seconds`). Check that your proxy and your grace period wait that long."
+    - "For similar words beside literal matches, pass `similar: true` to `kubernetes_search`."
+    - "A Kafka source now uses its `azure` login. If your own code needs `llama-index-vector-stores-chroma`, install it yourself."
 
 - version: 0.4.0
   revision: r0024
@@ -164,32 +162,19 @@
       change: Chroma ignores .env.
       action: Move any CHROMA_* values into the environment.
   details:
-    - The database stores new evidence compressed. With separate roles, run `store migrate --roles`. Search indexes are rebuilt once, and keep their vectors.
-    - "[Markers](docs/concepts/redaction.md) have twelve digits, from a key that is in the database and its backups. Typed addresses and IBANs are stored for seven days."
-    - A draft can add an address that the asker typed, within the paths that are already editable. Its card names the people. Request open drafts that change addresses again.
-    - A search for a whole secret or card number is refused.
-    - "A review also takes its acceptances from the base commit. To fetch the history in CI, set `fetch-depth: 0`. An untracked `interlock.yaml` needs `config trust` or `--config`."
-    - Services fetch Git sources every minute and wikis every hour. `knowledge.git_refresh_seconds` and `knowledge.reader_refresh_seconds` change that.
-    - After a source is removed, renamed or given another address, only the asker sees its earlier answers.
-    - Exclusions also apply to a workspace or `--knowledge` folder that contains their source.
-    - A review is `incomplete` if it did not render a remote chart's changed values, or a Helm branch that depends on the cluster. A draft with such a gap needs two approvers.
-    - A diagnosis has the state `unknown` if a [needed read](docs/concepts/answers.md#good-news-needs-its-reads) failed, or if Ready pods behave worse than before.
-    - "[A harmful change](docs/concepts/who-may-approve.md) is high risk on every route, and a review flags more kinds of harm. A draft meets the rules of each namespace that it changes, and of all if its reach is unknown. Open drafts become stale."
-    - People who signed in [without an email address](docs/operate/sign-in.md#one-person-one-vote) before this version can request and approve for 14 more days. The doctor names them and the date.
-    - Session tasks need `transaction_start` or `statement_start`, which `database_status` prints.
-    - Drafts may not add repositories or hooks through rendered objects, change backend files or file modes, or write Python, Ruby, Perl, HTML, notebook or key files.
-    - "`--demo` keeps its state in `interlock-demo` in the state folder. `--reset-demo` starts anew."
-    - Renderers share 450 MB; `INTERLOCK_RENDER_MEMORY_MB` allows more. Values that break a chart's schema stop a review or a draft.
-    - A draft for a local chart with hooks is refused if the chart cannot be rendered, unless only a remote subchart is missing.
-    - "`drift` applies the settings of Argo CD, Flux and Helmfile. Where one of them deploys the folder, the paths in its report start at the repository's root."
-    - "`review DIR` and `owner` apply variable files, and a named variable file that would change a value prevents `pass`. Edits refuse sensitive variables."
-    - The chart's clones keep up to 500 MB of history. `doctor` has a new line for each repository.
-    - Where user namespaces are denied, Git, Helmfile and Terraform now run under Landlock and seccomp. `INTERLOCK_LANDLOCK_MAX_VERSION=0` refuses instead.
-    - Nothing remote is fetched until you list it in [`upstream.prefixes`](docs/guides/reviews.md); `doctor` names what is missing. A draft that is then rendered completely no longer needs a second approver for that gap. The same holds for ApplicationSets.
-    - "A review stops more faults: [schemas and Terraform references](docs/reference/reviews.md). Its text starts with a new sentence, before `Review of …`. Folders such as `weu-prod` are environments now, instead of `default`."
-    - A changed `helm_release` with an unlisted chart, or a change that reaches an unlisted module, is a gap, so such a draft can need more approvers. Pydantic 2.14 is required.
-    - The [starting policy](docs/operate/starting-policy.md) and the [night rule](docs/operate/starting-policy.md) stay off until you turn them on; `doctor` shows how. `init` gives a new team the starting policy.
-    - Cached tokens count a tenth toward the default token budget; a `max_tokens` that you set counts them fully. `max_model_calls` defaults to 20.
+    - "**Security:** One person with two ids could give both signatures, and an edit could give a CronJob any image or access to the node. Check `interlock history`."
+    - "**Security:** Rotate secrets that were committed in the `data` of a Secret or in a `secretGenerator`'s file, and private keys that were logged."
+    - "ONNX Runtime stored a device id, and may have sent Microsoft facts about the machine. You can delete `Microsoft/DeveloperTools/.onnxruntime` below your home folder. In Python, mind [the order of imports](docs/operate/connections.md#telemetry-of-dependencies)."
+    - "With separate database roles, run `interlock store migrate --roles`. The chart does so."
+    - "Request open drafts again, because they become stale."
+    - "In CI, set `fetch-depth: 0`, because a review takes its settings and acceptances from the base commit. An untracked `interlock.yaml` needs `interlock config trust` or `--config`."
+    - "Give session tasks `transaction_start` or `statement_start`, which `database_status` prints."
+    - "Check programs that read `drift`: where Argo CD, Flux or Helmfile deploys the folder, its paths start at the repository's root. Programs that read a review's text get a new sentence before `Review of …`."
+    - "Check rules that name the environment `default`: a folder such as `weu-prod` is now an environment."
+    - "If a renderer needs more than 450 MB, raise `INTERLOCK_RENDER_MEMORY_MB`."
+    - "Where user namespaces are denied, Git, Helmfile and Terraform run under Landlock and seccomp. To refuse them instead, set `INTERLOCK_LANDLOCK_MAX_VERSION=0`."
+    - "To read AWS's quotas, grant `servicequotas:ListServiceQuotas` and `ec2:DescribeInstanceTypes`."
+    - "The [starting policy and the night rule](docs/operate/starting-policy.md) stay off until you turn them on. `interlock doctor` shows how."
 
 - version: 0.5.0
   revision: r0025
@@ -197,7 +182,7 @@
     - settings: [logs.sources, metrics.sources]
       security: true
       change: Repeated filters can find out a hidden value in a remote log or metric store.
-      action: "End that with `redaction: {unredacted_search: {}}`, or name there who keeps the right."
+      action: Check who has that right in redaction.unredacted_search. Without that setting, nobody has it.
     - security: true
       change: A sensitive value could turn a plan's stop into pass, and a review's comment can tell facts from the cluster.
       action: Repeat the reviews of plans with sensitive outputs or secret variables. Add `--code-only` in CI if outsiders read your pull requests.
@@ -241,16 +226,17 @@
       change: A model's requests are larger, and cached tokens count fully in a budget that you set.
       action: Check your token budgets, in agent.max_tokens and in the policy.
   details:
-    - "**Run `interlock config check` with the new version before you upgrade**, because a [restriction that had no effect](docs/operate/policy.md) may start to hold. Digests and signatures of bundles stay valid."
-    - "**Let running drains, steps and pull requests finish before you upgrade.** Their proposals [sign no writes](docs/concepts/trusted-core.md), so the new version sends nothing more for an interrupted run."
-    - An older proposal that has not started can still run, with the writes of the executor's last preview. That preview must show the approved diff. A task that spells out a default ends as `STALE`, and so do some harmful changes of NetworkPolicies, Services and ConfigMaps.
-    - Any change of the policy ends such an older proposal, and it is not [added to later small changes](docs/concepts/who-may-approve.md#how-many-must-approve).
-    - Upgrade the approvals service before the chat service.
-    - Paste the Slack manifest again for `files:write`, or files become links.
-    - "**Check your programs against the changed meanings** that the changelog lists for this version. They concern `digest`, `inputs_digest`, `sha256`, an absent count, a missing namespace and a repeated request. `doctor`, `config check`, `runbooks lint`, `logs` and `review` can newly fail."
-    - "`review --fail-on stop` passes a fault in a unit whose deployment is only guessed. Version 0.6.0 stops a certain fault there again."
-    - If conda's Python wrote your SQLite database, run `VACUUM` on it once, to remove the deleted text that earlier versions left there.
-    - Before a rollback to 0.4.0, stop the watches of merges, because that version cannot read them. Afterwards, request open changes again, because it cannot verify a later version's proposals.
+    - "**Run `interlock config check` with the new version before you upgrade**, because a [restriction that had no effect](docs/operate/policy.md) may start to hold."
+    - "**Let running drains, steps and pull requests finish before you upgrade.** Upgrade the approvals service before the chat service."
+    - "**Security:** Rotate secrets that were logged, because repeated filters could reveal them."
+    - "**Security:** A plan could quote a forbidden repository or an excluded file, and a draft could render any private package below a listed prefix. Look in the audit log for who read them."
+    - "With `one_approver_for_routine`, bounded growth of a GPU request needs one approver instead of two."
+    - "Paste the Slack manifest again for `files:write`, or files become links."
+    - "Check your programs. A review's `digest` covers the redacted review, `inputs_digest` is keyed, and a state's `sha256` covers its lineage and serial. An absent count is 0, and a missing namespace is an error. A repeated request returns the open change."
+    - "Check your pipelines: `doctor`, `config check`, `runbooks lint`, `logs` and `review` can newly fail. Run `terraform init` before `review DIR --fail-on review`."
+    - "If `doctor` should test a registry or a connector, set its `sample_image` or `sample_arguments`."
+    - "If conda's Python wrote your SQLite database, run `VACUUM` on it once, to remove the deleted text that earlier versions left there."
+    - "Before a rollback to 0.4.0, stop the watches of merges. Afterwards, request open changes again."
 
 - version: 0.6.0
   revision: r0029
@@ -274,26 +260,24 @@
       action: Post the plans instead, and revoke that token.
     - security: true
       change: A secret could stay unredacted in a CSV cell, a query's table, Grafana's secureJsonData or a log, and a review could show a sensitive Terraform variable.
-      action: Rotate such secrets. `interlock manual security-fixes` names each case.
+      action: Rotate such secrets, also a table's column of secrets, a pod's own `env` in its log, and sensitive Terraform values that are in Git.
     - settings: [approvals.enabled]
       security: true
       change: A token without the scope request could request or withdraw a change in words.
       action: Add that scope to the tokens that should do so.
   details:
-    - "**Reviews can newly fail a pipeline.** Under `--fail-on stop`, a certain fault in a unit whose deployment is only guessed exits with 5 again, as in 0.4.0. If that unit is not deployed, list it under `rendering.not_deployed` on the target branch. Deleting a chart that is still deployed now gives `stop`."
-    - "**A team's plan closes a gap only if it [agrees with the change](docs/guides/terraform.md)**, so some passes become `incomplete`. If your pipeline overrides a variable's default, declare that in the workspace's `var_files` or `environment`."
-    - "Three verdicts stay milder than in 0.4.0: an exposure that is guessed from an unread module, a fault that is common in the base, and a syntax error in a file that no unit reads."
-    - A token also needs the scope `request` to cancel a change on its page. `serve --new-token` includes that scope. An OAuth token with `interlock:read` alone only reads, also over the HTTP API. One with neither of the two OAuth scopes keeps all the rights of its person there.
-    - Copy the [CI recipes](docs/reference/ci-files.md) again. The old ones work, but fail on every gap.
-    - A reader role of your own needs Flux's `artifactgenerators`; the chart's role has them. To follow merges through a generated artifact, set its `originRevision`.
-    - A chat replica requests 500m of CPU instead of 100m. Check that your nodes have room, or set `resources.requests.cpu`. The chart's backup job needs an image of this version.
-    - No upgrade sets [`urgent_fixes`](docs/operate/starting-policy.md#change-a-switch). Turn it on after both services are upgraded. It cancels open edits, and lifts a `defaults.pods` of exactly 50; write a cap to keep that limit.
-    - "With `unredacted_search: {}`, add [`word_search: people`](docs/connect/logs.md), so that log searches reach beyond the scan. Until then, a cut search names the setting."
-    - For uploads, the chart sets ingress-nginx's `proxy-body-size` to 50m. Raise the limit yourself in other proxies. Backups leave attached files out. The index reads its files again once.
-    - A reader role of your own needs `list` and `watch` on Jobs, HorizontalPodAutoscalers, NetworkPolicies and Ingresses, or `doctor` warns. The chart's role has them.
-    - A replica of 0.5.0 cannot read a new finding that quotes code, so finish the rollout before you rely on it.
-    - Ollama may no longer truncate a prompt. If answers now say that the context was full, raise `agent.context_tokens`.
-    - Claude is now cached behind gateways. For an alias without `claude` in its name, set `base_model`.
+    - "If `review --fail-on stop` now fails for code that you do not deploy, list that code under `rendering.not_deployed` on the target branch."
+    - "If your pipeline overrides a variable's default, declare that in the workspace's `var_files` or `environment`. Otherwise its plan does not [count for the review](docs/guides/terraform.md)."
+    - "Earlier incidents are recalled by their title alone. In the SQL table `threads`, most earlier answers show only to their asker. Earlier history and recordings can still show secrets from logs."
+    - "A token needs the scope `request` to cancel a change on its page. An OAuth token with `interlock:read` alone only reads."
+    - "A reader role of your own needs Flux's `artifactgenerators`, and `list` and `watch` on Jobs, HorizontalPodAutoscalers, NetworkPolicies and Ingresses. To follow merges through a generated artifact, set its `originRevision`."
+    - "A chat replica requests 500m of CPU instead of 100m. Check that your nodes have room, or set `resources.requests.cpu`. The chart's backup job needs an image of this version."
+    - "Turn on [`urgent_fixes`](docs/operate/starting-policy.md#change-a-switch) only after both services are upgraded. It cancels open edits, and lifts a `defaults.pods` of exactly 50; write a cap to keep that limit."
+    - "For uploads, let your proxy accept 50 MB. The chart does so for ingress-nginx."
+    - "The service waits up to four minutes for a model's rate limit. To give up earlier, set `agent.retries`. If a search of log files is now cut, raise the source's `seconds`."
+    - "If Ollama's answers say that the context was full, raise `agent.context_tokens`."
+    - "For a gateway's alias without `claude` in its name, set `base_model`, so that prompts are cached."
+    - "Finish the rollout promptly, because a replica of 0.5.0 cannot read all new findings."
 
 - version: 0.7.0
   revision: r0029
@@ -318,22 +302,14 @@
       change: Outside Slack, a private channel's turns and findings need a process that can look up the channel's members.
       action: Set slack.bot_token in each chat process that shows them.
   details:
-    - Install again with [`constraints.txt`](docs/start/your-cluster.md#install), also in the GitHub recipe, to get the tested libraries.
-    - A review gives `review` if a protection that was unknown is switched off, or if `prevent_destroy` is lifted. That usually fails `--fail-on danger`.
-    - A review gives `review` if a policy loses a condition. That fails `--fail-on danger`.
-    - A rule can object to an `aws_iam_policy_document`, to a resource whose `count` is unknown, or to a text with unknown parts. The verdict is `review` or `stop`, and the rule decides whether it fails `--fail-on danger`.
-    - A review gives `review` if an object with `backup` in its kind or name is suspended. That does not fail `--fail-on danger`.
-    - The four cases above also make a draft or a requested change high risk, and they fail `--fail-on review`.
-    - A review is `incomplete` if [no rule judged a changed value](docs/reference/reviews.md#changes-that-no-rule-judged). That fails `--fail-on review`, but not `--fail-on danger`.
-    - The default MCP tools gain `iac_draft` with connected code. In the service, or with `store.url`, they gain `team_knowledge`, `recent_changes` and `iac_owner`. Each needs the rights that it needs in a question. A list in `mcp.toolsets` without `default` or `all` gains nothing.
-    - "`diagnose` fails for a namespace that does not exist, and names it. It used to rule out faults there."
-    - "To keep answers and cards in their threads, add `all_posts: true` to a channel in `alerts.audiences`. Every member then sees what its group may read. No upgrade sets it."
-    - No upgrade sets [`request_by_press`](docs/operate/starting-policy.md#a-request-is-a-press). Write it in place of `bystanders_may_approve` and `requesters_per_change`; that cancels open proposals. `POST /api/v1/ask` then returns `offers`, and no `requests`.
-    - A replica of 0.6.0 cannot read some new turns, such as those of private channels, so finish the rollout promptly.
-    - A replica computes one advice at a time, and second looks share the slots of triage. Both count among the running and waiting questions in the metrics.
-    - A replica's wait for the processor now counts towards the default `agent.max_seconds`. If answers say that it was used up, give the replica more CPU.
-    - The packages of `interlock.tools` are now in its groups `sources`, `analysis` and `iac`. Former import paths work, with a `DeprecationWarning`. `mock.patch` and `python -m` need the new ones.
-    - A variable of one line loses its final line break, as a secret file does. `TF_VAR_` variables stay exact.
+    - "Install again with [`constraints.txt`](docs/start/your-cluster.md#install), also in CI, to get the tested libraries."
+    - "`--fail-on danger` newly fails if `prevent_destroy` is lifted, a protection is switched off, or a policy loses a condition. `--fail-on review` also fails for a suspended backup, and if [no rule judged a changed value](docs/reference/reviews.md#changes-that-no-rule-judged)."
+    - "The default MCP tools gain `iac_draft`, `team_knowledge`, `recent_changes` and `iac_owner`. To keep your list, name its sets in `mcp.toolsets`."
+    - "Check your programs: `diagnose` fails for a namespace that does not exist. In SQL, the columns `decisions` and `details` show `Name (id)`. A webhook with over 1,000 alerts needs a `groupKey`."
+    - "To keep answers and approval summaries in their threads, add `all_posts: true` to a channel in `alerts.audiences`. Every member then sees what its group may read."
+    - "If answers say that `agent.max_seconds` was used up, give the replica more CPU."
+    - "A variable of one line loses its final line break, as a secret file does. `TF_VAR_` variables stay exact."
+    - "Finish the rollout promptly, because a replica of 0.6.0 cannot read all new answers."
 
 - version: unreleased
   revision: r0030
@@ -399,4 +375,4 @@
     - Former Python import paths and member names are gone, and so is `Runtime(parts)`. Use `interlock.connect` and `interlock.plugin`; all other modules are internal.
     - Use `interlock index fetch-model` in place of `python -m interlock.index.embedding.build`.
     - "`interlock manual` no longer knows the names of pages that were removed. Without a name, it lists the pages."
-    - Six checks are gone. The changelog names them.
+    - If a program expects the checks `not_live`, `sessions_apart`, `maintenance_mode`, `switched_off`, `queue_renamed` or `empty_run`, remove them there.

@@ -1,7 +1,7 @@
 """Finds the changes that end or start many pods, whether a workload or its autoscaler changes.
 
-Cutting an autoscaler's maximum to a quarter, or to a quarter below what runs, is a harm too. An autoscaler is
-compared with the running pods, or without a cluster with the declared `replicas`.
+Cutting an autoscaler's maximum to a quarter and by five pods, or to a quarter below what runs, is a harm too. An
+autoscaler is compared with the running pods, or without a cluster with the declared `replicas`.
 """
 
 from __future__ import annotations

@@ -224,7 +224,6 @@ def test_the_manual_stays_short_and_names_no_unpublished_package():
     assert len(PAGES["README.md"].text.split()) <= 700
     word_counts = {name: len(PAGES[name].text.split()) for name in WRITTEN if name.startswith("docs/")}
     look_up_pages = {
-        "docs/operate/security-fixes.md": 3_500,
         "docs/reference/attacks.md": 3_500,
         "docs/reference/json.md": 3_500,
         "docs/figures.md": 2_500,

@@ -1,7 +1,7 @@
 """Detects errors that have stopped: the workload continues its work, and the next error is long overdue.
 
 Overdue means absent for five times the longest earlier gap, and for at least five minutes. Errors beside
-successful calls are over after twice their longest pause.
+successful calls are over after twice their longest pause. After the pods were replaced, one gap suffices.
 """
 
 from __future__ import annotations
