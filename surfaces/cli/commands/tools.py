@@ -66,7 +66,7 @@ def call(
         try:
             tool = runtime.remote.get(name) or find_tool(name)
             args = parse_tool_arguments(arguments, tool.args.model_json_schema())
-            evidence = runtime.calls(runtime.principal, "").call_tool(name, args, needs_totals=False)
+            evidence = runtime.calls(runtime.principal, "").call_tool(name, args, needs_totals=as_json)
         except UnknownName as error:
             if name.startswith("mcp_") and name not in runtime.remote:
                 error.hint = _UNKNOWN_MCP_TOOL_HINT
