@@ -94,18 +94,10 @@ def describe_problem_impact(cited_problem: CitedProblem) -> Statement | None:
 
 
 def _quote_problem_log_line(cited_problem: CitedProblem) -> Statement | None:
-    """Quote the first sign of a problem, or else the problem's log line.
+    """Quote the problem's log line.
 
-    Return None if there is neither, or if the problem's summary shares three consecutive words with the log
-    line.
+    Return None if there is none, or if the problem's summary shares three consecutive words with it.
     """
-    first_sign_texts = {
-        supporting_fact.text
-        for supporting_fact in cited_problem.problem.support
-        if supporting_fact.first_sign
-    }
-    if first_sign := next((fact for fact in cited_problem.facts if fact.text in first_sign_texts), None):
-        return Statement(shorten_with_ellipsis(first_sign.text, 300), (first_sign,))
     log_message = extract_log_message(cited_problem.problem.quote)
     summary_words = cited_problem.problem.summary.replace("“", "").replace("”", "").replace('"', "").split()
     trigrams = (" ".join(summary_words[index : index + 3]) for index in range(len(summary_words) - 2))

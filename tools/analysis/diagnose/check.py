@@ -28,8 +28,6 @@ class Trait(Flag):
     """Any program triggers the check now and then."""
     POD_FAULT = auto()
     """The check finds a fault in the state of pods."""
-    STOPS_WORK = auto()
-    """A finding means that the workload is not doing its work."""
     FIX_REPLACES_PODS = auto()
     """The suggested next step changes the pod template."""
     ENDS_WHEN_READY = auto()

@@ -50,7 +50,6 @@ class Statement:
 
     text: str
     evidence_calls: tuple[ToolCall, ...] = ()
-    is_first_sign: bool = False
     quote: str = ""
     """The message of the object. It is set only if the sentence just quotes that message."""
 
@@ -177,10 +176,6 @@ class Chain:
     """Statements that show the cause when no finding shows it."""
     remedies: tuple[Remedy, ...] = ()
     """Remedies that follow from the cause. They replace the remedy of the root finding."""
-    nearby_rollouts: tuple[Finding, ...] = ()
-    """Rollouts of other workloads around the time when the problem began."""
-    peer_rollout: Finding | None = None
-    """The rollout of a workload that the error names, made in the hours before the problem began."""
 
     @property
     def findings(self) -> tuple[Finding, ...]:

@@ -146,7 +146,7 @@ class Support(StrictModel):
     text: str
     evidence: tuple[str, ...] = ()
     first_sign: bool = False
-    """Whether the statement quotes an error that first appeared in the log long before the problem began."""
+    """Only stored evidence sets it."""
 
 
 class Problem(StrictModel):

@@ -192,26 +192,11 @@ def airflow(*runs):
     })  # fmt: skip
 
 
-@pytest.mark.parametrize(
-    ("setting", "runs", "is_cause"),
-    [
-        ("s3://lake/nightly_prices/latest", [("failed", 600), ("success", 2040)], True),
-        ("s3://lake/nightly_prices_v2/latest", [("failed", 600)], False),
-        ("s3://lake/nightly_prices/latest", [("success", 300), ("failed", 600)], False),
-        ("s3://lake/nightly_prices/latest", [("failed", 5)], False),
-    ],
-    ids=["named", "another name", "run again since", "after the symptom"],
-)
-def test_a_failed_run_is_a_cause_where_an_edge_leads_to_it(opened, setting, runs, is_cause):
-    runtime = opened(stale(setting), airflow=airflow(*runs))
-    said = answered(runtime, "why does scoring fail?")["brief"]
-    assert "stale" in said and "unverified" not in said
-    assert (
-        "The last run of nightly_prices in airflow, which its settings name, failed at 04:00 UTC" in said
-    ) is is_cause
-    if is_cause:
-        listed = runtime.call_tool("recent_changes", {"name": "scoring", "minutes": 720}).full_text
-        assert "nightly_prices run run600 failed" in listed and "(the cause, by the diagnosis)" in listed
+def test_a_failed_run_is_in_the_timeline_and_is_not_called_the_cause(opened):
+    runs = airflow(("failed", 600), ("success", 2040))
+    runtime = opened(stale("s3://lake/nightly_prices/latest"), airflow=runs)
+    timeline = runtime.call_tool("recent_changes", {"name": "scoring", "minutes": 720}).full_text
+    assert "nightly_prices run run600 failed" in timeline and "(the cause, by the diagnosis)" not in timeline
 
 
 def test_a_change_that_was_signed_here_is_in_the_timeline_of_those_who_may_read_changes(tmp_path):

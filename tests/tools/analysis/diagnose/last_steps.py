@@ -63,31 +63,9 @@ def unseen(age: float) -> Dump:
     return d
 
 
-def routed(second_caller_on: str) -> Dump:
-    d = Dump().node("node-a").node("node-b")
-    for caller, node, peer, ip in (
-        ("web", "node-a", "cart", "10.96.0.8"),
-        ("mail", second_caller_on, "stock", "10.96.0.9"),
-    ):
-        app(d, caller, f"ERROR dial tcp {ip}:80: i/o timeout", node=node)
-        app(d, peer, node="node-b").service(peer, NS, {"app": peer}, ip=ip)
-    return d
-
-
 def forked(*lines: str) -> Dump:
     killed = "[WARNING] Worker with pid 46 was terminated due to signal 9"
     return app(Dump(), "web", *lines, killed, spec={"resources": {"limits": {"memory": "128Mi"}}})
-
-
-def slow(**milliseconds: int) -> Dump:
-    d = Dump()
-    for name, callee in (("web", "cart"), ("cart", "stock"), ("stock", "")):
-        app(d, name, spec=variable("PEER_ADDR", f"{callee}:80") if callee else None).service(
-            name, NS, {"app": name}
-        )
-    for name, value in milliseconds.items():
-        (d.monitor(f"{name} latency", "Alert").watched or [])[-1]["message"] = f"p90 is {value} ms"
-    return d
 
 
 def linked(state: str) -> Dump:
@@ -170,12 +148,7 @@ LAST_STEPS: dict[str, Example] = {
     "the port of an address": (lambda: calling(5433), lambda: calling(5432), "address_wrong", "by variable DB, and Service db offers port 5432"),
     "a quota on objects": (lambda: counted(2), lambda: counted(1), "quota_blocks_object", "Service cart, which is missing"),
     "no scheduler": (lambda: unseen(3), lambda: unseen(0.1), "scheduler_silent", "no scheduler has looked at it"),
-    "callers on one node": (lambda: routed("node-a"), lambda: routed("node-b"), "node_routing", "node-a probably has no working kube-proxy"),
     "a child process": (forked, lambda: forked("[CRITICAL] WORKER TIMEOUT (pid:46)"), "child_killed", "at its limit of 128Mi"),
-    "the deepest slow service": (
-        lambda: slow(web=4000, cart=3900, stock=200), lambda: slow(web=4000, cart=3900, stock=3800),
-        "slow_service", "cart (shop) is slow (3900 ms)",
-    ),
     "the link of a node": (lambda: linked("Alert"), lambda: linked("OK"), "node_link", "node-a loses packets"),
     "cordoned workers": (
         lambda: unplaced(CORDONED, {"unschedulable": True}, {"unschedulable": True}), lambda: unplaced(TAINTED, TAINT, TAINT),

@@ -121,16 +121,6 @@ def zoned(d: Dump, ns: str, zone: str, **rules: Any) -> None:
     )
 
 
-def elsewhere(d: Dump, ns: str, name: str, home: str, kind: str = "ConfigMap") -> None:
-    """A pod that waits for an object of the namespace `home`."""
-    d.recorded(ns, f"{kind.lower()}s")
-    if home:
-        d.add(kind, f"{kind.lower()}s", name, home, {"data": {}})
-    source = {"configMapRef": {"name": name}} if kind == "ConfigMap" else {"secretRef": {"name": name}}
-    web(d, ns, ready=home == ns, phase="Running" if home == ns else "Pending", spec={**PORTS, "envFrom": [source]},
-        state=None if home == ns else waiting("CreateContainerConfigError"))  # fmt: skip
-
-
 def refused(
     d: Dump, ns: str, message: str, kind: str = "ReplicaSet", reason: str = "FailedCreate", **pod: Any
 ) -> None:
@@ -369,7 +359,6 @@ EXAMPLES: dict[str, tuple[Put, Put, Put, str]] = {
     "scheduling_gate": (lambda d, n: gated(d, n, "SchedulingGated"), lambda d, n: gated(d, n, "SchedulingGated", 1), lambda d, n: gated(d, n, "Unschedulable"), "a.test/quota"),
     "node_network": (noded("True"), noded("False"), web, "no network"),
     "volume_zone": (lambda d, n: zoned(d, n, "eu-1c"), lambda d, n: zoned(d, n, "eu-1a"), lambda d, n: claim(d, n, "Bound"), "eu-1c"),
-    "wrong_namespace": (lambda d, n: elsewhere(d, n, "api-settings", "staging"), lambda d, n: elsewhere(d, n, "lost-settings", ""), lambda d, n: elsewhere(d, n, "own-settings", n), "only in namespace staging"),
     "immutable_field": (lambda d, n: refused(d, n, FIXED), lambda d, n: refused(d, n, FIXED.replace("field is immutable", "must be a number")), web, "spec.selector of Deployment web"),
 }  # fmt: skip
 # These are troubles only where the log speaks of them.

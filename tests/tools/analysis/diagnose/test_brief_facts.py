@@ -30,8 +30,6 @@ def test_the_demo_says_who_fails_after_which_change_and_whom_it_hurts(diagnose: 
         },
         "affects": ["checkout-api"],
         "may_affect": [],
-        "changed_then": [],
-        "changed_peer": "",
         "check": "oom_killed",
         "next": "roll back to revision 1 or raise the memory limit",
         "cause": "It began when revision 2 changed the memory limit from 512Mi to 128Mi "
@@ -75,7 +73,8 @@ def test_the_release_of_who_only_passes_errors_on_is_not_what_the_trouble_began_
 ) -> None:
     """shop-web was released twelve minutes before basket-api, which it calls, began to fail for a full cache."""
     unpack_archive(repo_root / "evals" / "asked" / "clusters" / "zerbulona.tar.xz", tmp_path)
-    brief = diagnose(tmp_path / "zerbulona", namespace="shop").verdict["brief_facts"][0]
+    diagnosis = diagnose(tmp_path / "zerbulona", namespace="shop")
+    brief = diagnosis.verdict["brief_facts"][0]
     assert (brief["subject"]["name"], brief["change"]) == ("basket-api", None)
     assert "roll back" not in brief["next"]
-    assert brief["changed_peer"] == "basket-cache (--maxmemory 1gb -> 128mb)"
+    assert any("basket-cache" in line and "128mb" in line for line in diagnosis.verdict["ruled_out"])

@@ -81,19 +81,6 @@ def test_a_new_error_among_usual_ones_is_the_trouble(diagnose: Any, tmp_path: Pa
     assert "declined" not in result.scored
 
 
-def test_what_the_log_complained_of_first_stands_in_the_chain(diagnose: Any, tmp_path: Path) -> None:
-    d = build_long_log(
-        lambda m: format_work_line(m) if m > 40 else "ERROR open /data/spool/17.part: permission denied",
-        lambda m: "ERROR cannot renew the lease of the spool folder" if m == 300 else "",
-    )
-    result = diagnose(d.write(tmp_path / "incident"), namespace=NS, kind="deployment", name=APP)
-    assert any(
-        "for the first time" in said and "cannot renew the lease" in said
-        for said in result.verdict["cause_chain"]
-    )
-    assert not result.unverified()
-
-
 def test_two_failures_in_one_log_are_two_chains(diagnose: Any, tmp_path: Path) -> None:
     d = build_long_log(
         format_work_line,

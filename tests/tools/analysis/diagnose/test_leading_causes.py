@@ -165,16 +165,8 @@ def test_tokens_that_are_not_valid_yet_on_one_node_name_its_clock(
     assert ("check the clock and the NTP client of node node-b" in str(briefs(d))) is fires
 
 
-@pytest.mark.parametrize(("before", "later", "fires"), [("32768", 0, True), ("4096", 1, False)])
-def test_a_lowered_context_limit_explains_the_400_of_a_caller(
-    briefs: Briefs, before: str, later: int, fires: bool
-) -> None:
-    d = rolled_out(900, *({"args": ["--max-model-len", limit]} for limit in (before, "8192")))
+def test_requests_longer_than_the_context_are_reported(briefs: Briefs) -> None:
+    d = running()
     d.log(NS, POD, *((at, "ERROR This model's maximum context length is 8192 tokens") for at in (12, 8, 4)))
-    d.well("drafts", NS, OLD, "bbbbb").deployment("drafts", NS, 1)
-    line = f"ERROR draft failed upstream={APP} status=400 BadRequestError"
-    d.log(NS, f"drafts-{OLD}-bbbbb", *((at - later, line) for at in (100, 12, 8, 4)))
     (server,) = (brief for brief in briefs(d) if brief["subject"]["name"] == APP)
-    assert server["what"].startswith("refuses requests that are longer than its context")
-    assert (server["change"] is not None) is fires
-    assert (server["affects"] == ["drafts"]) is fires
+    assert server["what"].startswith("has requests that are longer than the context of the model")

@@ -1,4 +1,4 @@
-"""A ready workload with old data or a firing monitor: a stopped producer is the likely cause, and is called no more."""
+"""A ready workload with old data or a firing monitor: a crash elsewhere is a problem of its own."""
 
 from __future__ import annotations
 
@@ -30,48 +30,15 @@ def of_the_consumer(diagnose: Any, d: Dump, tmp_path: Path) -> Any:
     return diagnose(d.write(tmp_path / "x"), namespace=NS, kind="deployment", name=APP)
 
 
-def test_old_data_is_probably_there_because_its_producer_crashes(diagnose: Any, tmp_path: Path) -> None:
-    told = of_the_consumer(diagnose, crashed().log(NS, POD, *OLD), tmp_path)
-    (brief,) = told.verdict["brief_facts"]
-    assert brief["subject"]["name"] == APP
-    assert brief["what"].endswith("probably because feature-export crashes with exit code 1")
-    assert brief["affects"] == []
-    assert told.verdict["confidence"] == "medium"
-    assert "is the likely cause" in told.verdict["summary"]
-    assert not told.unverified()
-
-
-def test_a_firing_monitor_of_a_ready_workload_leads_to_the_producer_it_speaks_of(
-    diagnose: Any, tmp_path: Path
-) -> None:
-    told = of_the_consumer(diagnose, crashed().monitor("cart data age of feature-export", "Alert"), tmp_path)
-    assert told.verdict["state"] == "active"
-    assert "probably because feature-export" in told.verdict["brief_facts"][0]["what"]
-
-
-def test_a_shared_table_ties_a_monitor_to_a_producer_of_another_name(diagnose: Any, tmp_path: Path) -> None:
-    shared = {"env": [{"name": "TABLE", "value": "warehouse.scores_daily"}]}
-    d = crashed("nightly-batch", **shared).monitor("cart conversion", "Alert")
-    told = of_the_consumer(diagnose, d, tmp_path)
-    assert "both set to use warehouse.scores_daily" in told.verdict["summary"]
-
-
 def test_a_monitor_that_nothing_ties_to_a_crash_is_not_explained_by_it(diagnose: Any, tmp_path: Path) -> None:
     told = of_the_consumer(diagnose, crashed("mailer").monitor("cart latency", "Alert"), tmp_path)
     assert told.verdict["state"] == "unknown"
     assert told.data["brief"].endswith("No known cause explains it.")
 
 
-def test_a_shared_word_makes_no_cause(diagnose: Any, tmp_path: Path) -> None:
-    told = of_the_consumer(diagnose, crashed().monitor("cart feature age", "Alert"), tmp_path)
-    assert PRODUCER not in told.data["brief"]
-
-
-def test_asked_about_the_namespace_the_producer_comes_first(diagnose: Any, tmp_path: Path) -> None:
+def test_old_data_and_a_crash_are_both_reported(diagnose: Any, tmp_path: Path) -> None:
     told = diagnose(crashed().log(NS, POD, *OLD).write(tmp_path / "x"), namespace=NS)
-    (brief,) = told.verdict["brief_facts"]
-    assert (brief["subject"]["name"], brief["may_affect"]) == (PRODUCER, [APP])
-    assert told.data["brief"].endswith("It is the likely cause of the problem of cart.")
+    assert {brief["subject"]["name"] for brief in told.verdict["brief_facts"]} == {PRODUCER, APP}
 
 
 def test_old_data_without_a_stopped_producer_is_a_trouble_of_its_own(diagnose: Any, tmp_path: Path) -> None:
@@ -93,16 +60,10 @@ def test_two_readings_of_one_crash_are_one_trouble(code: int, diagnose: Any, tmp
     assert told.verdict["brief_facts"][0]["what"].startswith("cannot reach warehouse-db:5432")
 
 
-@pytest.mark.parametrize(("minutes", "told_so"), [(52, True), (300, False)])
-def test_a_rollout_elsewhere_at_the_beginning_changed_at_the_same_time(
-    minutes: float, told_so: bool, diagnose: Any, tmp_path: Path
-) -> None:
-    d = crashed().well("web", NS, "6c6c6c6c6", "aaaaa", age=minutes)
+def test_a_rollout_elsewhere_at_the_beginning_is_only_also_seen(diagnose: Any, tmp_path: Path) -> None:
+    d = crashed().well("web", NS, "6c6c6c6c6", "aaaaa", age=52)
     d.deployment("web", NS, 1)
     d.replicaset("web", NS, "5c5c5c5c5", 3, 0, 9000, {"image": "registry.test/web:1"})
-    d.replicaset("web", NS, "6c6c6c6c6", 4, 1, minutes, {"image": "registry.test/web:2"})
+    d.replicaset("web", NS, "6c6c6c6c6", 4, 1, 52, {"image": "registry.test/web:2"})
     told = diagnose(d.write(tmp_path / "x"), namespace=NS)
-    said = "Changed at the same time: Revision 4 of Deployment store/web changed"
-    assert (said in told.verdict["summary"]) is told_so
-    assert ("Changed at the same time: web (image" in told.data["brief"]) is told_so
-    assert any("also seen: Revision 4" in each for each in told.verdict["ruled_out"]) is not told_so
+    assert any("also seen: Revision 4" in each for each in told.verdict["ruled_out"])

@@ -52,8 +52,9 @@ def test_what_does_not_contradict_the_alert_leaves_it_standing(
     assert told.verdict["category"] != "healthy", why
 
 
-def test_a_second_firing_monitor_leaves_it_standing(diagnose: Any, tmp_path: Path) -> None:
-    d = _quiet((9, IDLE), (1, IDLE)).monitor("embedder latency", "Alert")
+@pytest.mark.parametrize("monitor_name", ["embedder latency", "tokenizer latency"])
+def test_a_second_firing_monitor_leaves_it_standing(diagnose: Any, tmp_path: Path, monitor_name: str) -> None:
+    d = _quiet((9, IDLE), (1, IDLE)).monitor(monitor_name, "Alert")
     assert diagnose(d.write(tmp_path / "incident")).verdict["category"] != "healthy"
 
 

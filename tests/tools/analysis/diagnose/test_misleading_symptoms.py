@@ -78,7 +78,7 @@ def test_a_read_only_root_is_named_for_a_missing_temporary_directory(briefs: Bri
 )
 def test_a_credential_with_a_newline_is_no_error_of_the_code(briefs: Briefs, error: str) -> None:
     (brief,) = briefs(logging(error, envFrom=[{"secretRef": {"name": "partner"}}]))
-    assert "in Secret partner again without the newline" in brief["next"]
+    assert "remove the newline" in brief["next"]
 
 
 def test_a_default_cpu_limit_explains_the_timeouts_of_a_caller(briefs: Briefs) -> None:

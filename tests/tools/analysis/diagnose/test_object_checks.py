@@ -31,7 +31,6 @@ from tests.tools.analysis.diagnose.object_examples import (
     every_example,
     space_of,
     versions,
-    web,
     zoned,
 )
 
@@ -87,16 +86,6 @@ def test_a_volume_in_another_zone_than_the_node_selector_wants_is_the_cause(
     assert "volume pv-shop of zone eu-1a, and its node selector wants zone eu-1b" in _answer(
         diagnose, d, tmp_path
     )
-
-
-def test_a_service_of_another_namespace_is_named_where_its_name_cannot_be_resolved(
-    diagnose: Any, tmp_path: Path
-) -> None:
-    d = Dump()
-    web(d, "shop")
-    d.recorded("shop", "services").service("orders", "trade", {"app": "orders"})
-    d.log("shop", "web-aaa-bbb", *((m, "ERROR getaddrinfo ENOTFOUND orders") for m in (9, 4, 1)))
-    assert "names Service orders, which exists only in namespace trade" in _answer(diagnose, d, tmp_path)
 
 
 @pytest.mark.parametrize("check", SPOKEN)

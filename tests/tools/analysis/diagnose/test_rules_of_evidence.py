@@ -77,7 +77,7 @@ def released(d: Dump, name: str, namespace: str) -> Dump:
 
 @pytest.mark.parametrize(
     ("address", "namespace", "certainty"),
-    [("stock.depot:80", "depot", "likely"), ("", NS, "coincident"), ("", "depot", None)],
+    [("stock.depot:80", "depot", "likely"), ("", NS, None), ("", "depot", None)],
 )
 def test_the_release_of_another_needs_an_edge_and_is_named_with_its_namespace(
     problems: Problems, address: str, namespace: str, certainty: str | None
@@ -230,12 +230,6 @@ def test_the_500_of_a_peer_is_not_the_callers_own_code(problems: Problems) -> No
         Symptom.REQUEST_ERRORS,
         RemedyKind.REPAIR_DEPENDENCY,
     )
-
-
-def test_a_pod_that_tells_of_its_progress_is_still_starting(problems: Problems) -> None:
-    d = app(Dump(), "web", "INFO loading the index, 40 %", ready=False, age=8).well("web", NS, "aaa", "ccc")
-    d.event("Pod", POD, NS, "Unhealthy", "Readiness probe failed: HTTP probe failed with statuscode: 503", 1)
-    assert problems(d)[0].symptom is Symptom.STARTING
 
 
 def test_a_waiting_pod_is_told_by_the_newest_reason(problems: Problems) -> None:

@@ -23,8 +23,6 @@ FIELDS = {
     "change",
     "affects",
     "may_affect",
-    "changed_then",
-    "changed_peer",
     "check",
     "next",
     "cause",

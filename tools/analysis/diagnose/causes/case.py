@@ -60,13 +60,6 @@ class Case:
         """The namespace of the problem."""
         return self.workload.namespace
 
-    def has_shared_dependency(self, other_workload: ObjectRef) -> bool:
-        """Return whether the other workload calls this workload or one of this workload's dependencies."""
-        other_dependencies = self.context.get_dependencies(other_workload).keys()
-        return self.workload in other_dependencies or bool(
-            other_dependencies & self.context.get_dependencies(self.workload).keys()
-        )
-
     def list_suspect_peers(self, root: Finding) -> list[ObjectRef]:
         """List the called workloads whose changes may explain the error.
 

@@ -37,9 +37,6 @@ from interlock.tools.analysis.diagnose.triage.briefs import get_finding_remedy
 _EFFECT_WINDOW = timedelta(minutes=90)
 """The time for which a cache or a pool may still hold an old value."""
 _DAY, _WEEK = timedelta(days=1), timedelta(days=7)
-_RETENTION_SETTING_PATTERN = compile_linear(
-    r"keep|retain|retention|days|ttl|history|max_.*(?:size|age|files)", ignore_case=True
-)
 _LOGIN_ERROR_PATTERN = compile_linear(
     r"authenticat|access denied|password|credential|\b401\b|WRONGPASS", ignore_case=True
 )
@@ -166,16 +163,6 @@ def _iter_candidate_edits(case: Case, chain: Chain) -> Iterator[tuple[Change, Ed
         yield from ((edit, "reference") for edit in edits if _is_shortly_before_onset(case, edit.at, _DAY))
     if case.symptom in _SYMPTOMS_UNRELATED_TO_SETTINGS:
         return
-    if case.symptom is Symptom.DISK_FULL:  # a disk fills slowly, so old edits count too
-        writers = dict.fromkeys(finding.workload for finding in chain.path)
-        config_edits = (
-            edit for ref in writers for edit in _list_referenced_config_edits(case, ref, "ConfigMap")
-        )
-        yield from (
-            (edit, "reference")
-            for edit in config_edits
-            if any(_RETENTION_SETTING_PATTERN.search(field.name) for field in edit.fields)
-        )
     yield from (
         (edit, "reference")
         for edit in _list_referenced_config_edits(case, case.workload, "ConfigMap")

@@ -23,22 +23,20 @@ from interlock.tools.analysis.diagnose.causes.load import (
     explain_by_scaling,
 )
 from interlock.tools.analysis.diagnose.causes.rollouts import (
-    explain_by_other_rollouts,
     explain_by_own_rollout,
+    explain_by_peer_rollout,
 )
-from interlock.tools.analysis.diagnose.causes.runs import explain_by_failed_run
 from interlock.tools.analysis.diagnose.causes.settings import (
     explain_by_invalid_setting,
 )
-from interlock.tools.analysis.diagnose.causes.unready_pods import explain_by_unready_pod_log
 from interlock.tools.analysis.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.analysis.diagnose.model import CausalLink, Chain, Finding
 from interlock.tools.analysis.diagnose.problem import COMPARISON_CHECK_ID
 from interlock.tools.analysis.diagnose.triage.briefs import find_problem_start_time, get_finding_symptom
 
 _CAUSE_RULES: tuple[Callable[[Case, Chain], Chain], ...] = (
-    explain_by_earlier_rollout, explain_by_own_rollout, explain_by_unready_pod_log, explain_by_invalid_setting, explain_by_changed_secret, explain_by_edited_config_key, explain_by_preceding_edit, explain_by_git_removal, explain_by_failed_sync,
-    explain_by_cloud_resource, explain_by_model_alias_move, explain_by_scaling, explain_by_failed_run, explain_by_other_rollouts, add_cause_origin,
+    explain_by_earlier_rollout, explain_by_own_rollout, explain_by_invalid_setting, explain_by_changed_secret, explain_by_edited_config_key, explain_by_preceding_edit, explain_by_git_removal, explain_by_failed_sync,
+    explain_by_cloud_resource, explain_by_model_alias_move, explain_by_scaling, explain_by_peer_rollout, add_cause_origin,
 )  # fmt: skip
 
 

@@ -17,8 +17,6 @@ from interlock.tools.analysis.diagnose.model import Chain, Statement
 from interlock.tools.analysis.diagnose.problem import Cause, Remedy, RemedyKind
 from interlock.tools.analysis.diagnose.sentences import format_name_with_namespace
 
-_MISSING_OBJECT_CHECKS = frozenset({"missing_reference", "wrong_namespace"})
-
 
 def explain_by_failed_sync(case: Case, chain: Chain) -> Chain:
     """Set the cause to the last GitOps sync if it could not apply an object that the workload needs.
@@ -41,7 +39,7 @@ def explain_by_failed_sync(case: Case, chain: Chain) -> Chain:
         refused_ref = next((ref for ref in required_refs if sync and ref in sync.rejected_objects), None)
         if sync is None or refused_ref is None:
             continue
-        is_missing = chain.root.check in _MISSING_OBJECT_CHECKS or refused_ref in find_missing_services(
+        is_missing = chain.root.check == "missing_reference" or refused_ref in find_missing_services(
             case.context, case.workload
         )
         if not is_missing and (
@@ -66,7 +64,7 @@ def explain_by_failed_sync(case: Case, chain: Chain) -> Chain:
 def explain_by_git_removal(case: Case, chain: Chain) -> Chain:
     """Set the cause to the removal from Git of an object that the workload needs and that was pruned."""
     missing_refs = find_missing_services(case.context, case.workload)
-    missing_refs += _list_required_objects(case, chain) if chain.root.check in _MISSING_OBJECT_CHECKS else []
+    missing_refs += _list_required_objects(case, chain) if chain.root.check == "missing_reference" else []
     reader = case.context.changes
     if not missing_refs or reader is None or not reader.can_read_git_history([case.workload]):
         return chain

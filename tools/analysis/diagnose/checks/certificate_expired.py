@@ -14,7 +14,6 @@ from collections.abc import Iterator
 from dataclasses import replace
 
 from interlock.core.clock import format_time
-from interlock.core.clusters.objects import ObjectRef
 from interlock.core.text.linear_regex import compile_linear, compile_whole_word_pattern
 from interlock.tools.analysis.diagnose.check import Check, Trait
 from interlock.tools.analysis.diagnose.findings.log_findings import (
@@ -97,15 +96,7 @@ def find_certificate_errors(context: DiagnosisContext) -> Iterator[Finding]:
                 "refused": "yes" if refused else "",
             },
         )
-        if refused and (secret := _guess_certificate_secret_name(context, group.workload)):
-            finding = finding.with_facts(secret=secret)
-        renewer = (
-            _find_suspended_renewal_cronjob(context) if error_match and "expired" in error_match[0] else None
-        )
-        if renewer:
-            suspended_statement = Statement(f"{renewer} has suspend true", (build_get_object_call(renewer),))
-            finding = finding.with_details(suspended_statement).with_facts(renewer=renewer.name)
-        elif "expired" in error_text.lower():
+        if "expired" in error_text.lower():
             finding = _add_stale_certificate_cause(context, group, finding)
         yield finding
 
@@ -150,53 +141,21 @@ def _add_stale_certificate_cause(context: DiagnosisContext, group: LogLineGroup,
     )
 
 
-_CERTIFICATE_SECRET_PATTERN = compile_linear(r"cert|tls|keystore|pem")
-
-
-def _guess_certificate_secret_name(context: DiagnosisContext, workload: ObjectRef) -> str:
-    """Guess from the names of the mounted Secrets which one holds the certificate.
-
-    Return an empty string if none or several match.
-    """
-    pods = context.list_workload_pods(workload)
-    volumes = pods[0].raw.get_children("spec", "volumes") if pods else ()
-    secret_names = {volume.get_text("secret", "secretName") for volume in volumes}
-    candidates = [name for name in secret_names if _CERTIFICATE_SECRET_PATTERN.search(name)]
-    return candidates[0] if len(candidates) == 1 else ""
-
-
-_RENEWAL_JOB_PATTERN = compile_linear(r"cert|tls|renew")
-
-
-def _find_suspended_renewal_cronjob(context: DiagnosisContext) -> ObjectRef | None:
-    """Find a suspended CronJob whose name suggests that it renews certificates."""
-    jobs = [
-        job
-        for job in context.list_objects("cronjobs")
-        if job.get_bool("spec", "suspend") and _RENEWAL_JOB_PATTERN.search(job.name)
-    ]
-    return ObjectRef("CronJob", jobs[0].namespace, jobs[0].name) if jobs else None
-
-
 def build_certificate_error_brief(finding: Finding) -> Brief:
     peer, refused = finding.facts["host"], bool(finding.facts["refused"])
     if stale_reason := finding.facts.get("old"):
         presents_clause = f"shows {peer or 'a peer'} an expired certificate"
         problem = presents_clause if refused else f"gets an expired certificate from {peer}"
         return Brief(f"{problem}: {stale_reason}", finding.facts["next"], remedy=RemedyKind.RESTART)
-    renewer = finding.facts.get("renewer")
-    renewer_clause = f"; {renewer}, which seems to renew it, is suspended" if renewer else ""
-    secret = finding.facts.get("secret")
-    secret_clause = f" (Secret {secret})" if secret else ""
     if refused:
-        owner_clause = f" that {finding.workload.name} itself shows{secret_clause}"
+        owner_clause = f" that {finding.workload.name} itself shows"
     elif peer:
         owner_clause = f" of {peer}"
     else:
         owner_clause = ""
     return Brief(
         _describe_certificate_problem(peer, finding.facts["said"], refused=refused),
-        f"{'renew' if renewer or refused else 'check'} the certificate{owner_clause}{renewer_clause}",
+        f"{'renew' if refused else 'check'} the certificate{owner_clause}",
     )
 
 

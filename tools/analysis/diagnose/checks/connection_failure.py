@@ -12,7 +12,7 @@ Elsewhere: k8sgpt log.go (any line with error or failure words).
 from __future__ import annotations
 
 from collections.abc import Iterator
-from dataclasses import dataclass, replace
+from dataclasses import dataclass
 
 from interlock.core.clusters.objects import ObjectRef
 from interlock.core.text.linear_regex import Match, Pattern, compile_linear, compile_whole_word_pattern
@@ -32,19 +32,13 @@ from interlock.tools.analysis.diagnose.findings.phrases import (
     format_object_refs,
     quote_excerpt,
 )
-from interlock.tools.analysis.diagnose.findings.workload_state import has_all_pods_ready
 from interlock.tools.analysis.diagnose.inputs.context import DiagnosisContext
-from interlock.tools.analysis.diagnose.inputs.engines import (
-    detect_server_engine,
-    find_engine_server_workloads,
-)
 from interlock.tools.analysis.diagnose.inputs.hosts import (
     Peer,
     is_cluster_internal_host,
     resolve_host_to_peer,
 )
 from interlock.tools.analysis.diagnose.inputs.log_line_group import LogLineGroup
-from interlock.tools.analysis.diagnose.inputs.references import list_workload_config_references
 from interlock.tools.analysis.diagnose.log_lines import WorkloadLogLine
 from interlock.tools.analysis.diagnose.model import Brief, Finding
 from interlock.tools.analysis.diagnose.problem import RemedyKind, Symptom
@@ -76,9 +70,6 @@ _VAGUE_ERROR_PATTERN = compile_linear(
     ignore_case=True,
 )
 _TIMEOUT_PATTERN = compile_linear(r"timed? ?-?out|TIMEDOUT|timeout|deadline exceeded", ignore_case=True)
-_CONNECTION_REFUSED_PATTERN = compile_linear(r"connection refused|ECONNREFUSED", ignore_case=True)
-_DIAL_TIMEOUT_PATTERN = compile_linear(r"dial tcp [\d.]+:\d+: i/o timeout")
-_RECENT_LINE_COUNT = 20
 _RATE_LIMIT_PATTERN = compile_linear(
     r"^(?:429\b|rate|throttl|resource_?exhausted)|[:= ]429$", ignore_case=True
 )
@@ -177,55 +168,8 @@ def _build_connection_failure_finding(context: DiagnosisContext, group: LogLineG
         "peers": format_object_refs(peer.workloads) if peer else "",
     }
     headline = _format_connection_failure_headline(group, peer)
-    finding = build_log_finding(
+    return build_log_finding(
         context, "connection_failure", "dependency_failure", group, headline, PATTERN, facts=facts
-    )
-    if peer and peer.service and _is_traffic_to_service_lost(context, group, peer.service):
-        finding = finding.with_facts(lost="yes")
-    return finding if host else _add_server_type_hint(context, group, finding)
-
-
-def _is_traffic_to_service_lost(context: DiagnosisContext, group: LogLineGroup, service: ObjectRef) -> bool:
-    """Return whether connections to a cluster IP time out although every pod behind it passes its probes."""
-    pods = context.list_service_pods(service)
-    return (
-        bool(_DIAL_TIMEOUT_PATTERN.search(group.sample.text))
-        and bool(pods)
-        and all(pod.is_healthy for pod in pods)
-    )
-
-
-def _add_server_type_hint(context: DiagnosisContext, group: LogLineGroup, finding: Finding) -> Finding:
-    """Add the kind of server that the client library names to the finding.
-
-    If such servers are Ready and the connection is refused, the finding's short summary says instead that the
-    host or port is probably wrong.
-    """
-    engine = detect_server_engine(group.lines)
-    if not engine.name:
-        return finding
-    servers = find_engine_server_workloads(context, engine, group.workload.namespace)
-    servers_are_ready = bool(servers) and all(
-        has_all_pods_ready(context, ref) and context.list_workload_pods(ref) for ref in servers
-    )
-    if not servers_are_ready or not any(
-        _CONNECTION_REFUSED_PATTERN.search(line.text) for line in group.lines[-_RECENT_LINE_COUNT:]
-    ):
-        return finding.with_facts(engine=engine.name)
-    secret_labels = [
-        f"{reference.kind} {reference.name}"
-        for reference in list_workload_config_references(context, group.workload)
-        if reference.kind == "Secret"
-    ]
-    secret_clause = (
-        f" in {secret_labels[0]}"
-        if len(set(secret_labels)) == 1 and not context.get_dependencies(group.workload).keys() & set(servers)
-        else ""
-    )
-    problem = f"cannot reach {engine.name}: the connection is refused, though {engine.name} is Ready on port {engine.port}, so its host or port is probably wrong"
-    return replace(
-        finding,
-        brief=Brief(problem, f"check the host and the port{secret_clause}", remedy=RemedyKind.FIX_CONFIG),
     )
 
 
@@ -268,18 +212,11 @@ def _format_connection_failure_headline(group: LogLineGroup, peer: Peer | None) 
 
 
 def build_connection_failure_brief(finding: Finding) -> Brief:
-    peer, error_text = finding.facts["peer"] or finding.facts.get("engine") or "a peer", finding.facts["how"]
+    peer, error_text = finding.facts["peer"] or "a peer", finding.facts["how"]
     if finding.facts["service"] and peer[0].isdigit():  # an IP address alone does not identify the peer
         peer = f"{finding.facts['service'].rpartition('/')[2]} ({peer})"
     if _RATE_LIMIT_PATTERN.search(error_text):
         return Brief(f"is rate limited by {peer}: {error_text}", f"call {peer} less often or raise the limit")
-    if finding.facts.get("lost") and (node := finding.facts["node"]):
-        step = f"look at kube-proxy and the network of {node}, from where it calls, and at NetworkPolicies"
-        return Brief(
-            f"cannot reach {peer}: {error_text}, though its pods are Ready",
-            step,
-            remedy=RemedyKind.INVESTIGATE,
-        )
     return Brief(
         f"cannot reach {peer}: {error_text}" if error_text else f"cannot reach {peer}",
         f"check whether {peer} answers",

@@ -82,5 +82,5 @@ CHECK = Check(
     build_start_failure_brief,
     symptom=Symptom.CANNOT_START,
     remedy=RemedyKind.FIX_CONFIG,
-    traits=Trait.POD_FAULT | Trait.STOPS_WORK | Trait.FIX_REPLACES_PODS,
+    traits=Trait.POD_FAULT | Trait.FIX_REPLACES_PODS,
 )

@@ -329,7 +329,7 @@ CHECK = Check(
     build_crash_loop_brief,
     symptom=Symptom.CRASH,
     remedy=RemedyKind.INVESTIGATE,
-    traits=Trait.POD_FAULT | Trait.STOPS_WORK | Trait.FIX_REPLACES_PODS | Trait.ENDS_WHEN_READY,
+    traits=Trait.POD_FAULT | Trait.FIX_REPLACES_PODS | Trait.ENDS_WHEN_READY,
 )
 
 

@@ -29,7 +29,6 @@ from interlock.tools.analysis.diagnose.findings.log_findings import (
     group_matching_log_lines,
 )
 from interlock.tools.analysis.diagnose.inputs.context import DiagnosisContext
-from interlock.tools.analysis.diagnose.inputs.engines import detect_server_engine
 from interlock.tools.analysis.diagnose.log_lines import WorkloadLogLine
 from interlock.tools.analysis.diagnose.model import Brief, Finding
 from interlock.tools.analysis.diagnose.problem import RemedyKind, Symptom
@@ -146,7 +145,7 @@ def find_refused_credentials(context: DiagnosisContext) -> Iterator[Finding]:
 
 
 def build_refused_credential_brief(finding: Finding) -> Brief:
-    peer = finding.facts["host"] or detect_server_engine(finding.lines).name
+    peer = finding.facts["host"]
     if _NO_PASSWORD_PATTERN.search(finding.facts["why"]):
         problem = f"sends no password, and {peer or 'a peer'} asks for one: {finding.facts['why']}"
         return Brief(problem, f"give {finding.workload.name} the password", remedy=RemedyKind.FIX_CONFIG)

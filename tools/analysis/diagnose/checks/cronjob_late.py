@@ -17,7 +17,7 @@ from itertools import islice, pairwise
 
 from interlock.core.clusters.objects import KubeObject, ObjectRef
 from interlock.core.text.wording import truncate_words_with_ellipsis
-from interlock.tools.analysis.diagnose.check import Check, Trait
+from interlock.tools.analysis.diagnose.check import Check
 from interlock.tools.analysis.diagnose.findings.phrases import quote_excerpt, read_note_annotation
 from interlock.tools.analysis.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.analysis.diagnose.model import Brief, Finding, Moment, Statement, build_get_object_call
@@ -103,5 +103,4 @@ CHECK = Check(
     build_late_cronjob_brief,
     symptom=Symptom.JOB_LATE,
     remedy=RemedyKind.INVESTIGATE,
-    traits=Trait.STOPS_WORK,
 )

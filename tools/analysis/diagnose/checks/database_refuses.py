@@ -11,23 +11,16 @@ Elsewhere: k8sgpt log.go (any line with error or failure words).
 from __future__ import annotations
 
 from collections.abc import Iterator
-from dataclasses import replace
 
 from interlock.core.clusters.objects import ObjectRef
 from interlock.core.text.linear_regex import Match, compile_linear
 from interlock.tools.analysis.diagnose.check import Check, Trait
-from interlock.tools.analysis.diagnose.findings.database_clients import is_database_workload
 from interlock.tools.analysis.diagnose.findings.log_findings import (
     build_log_finding,
     group_matching_log_lines,
 )
 from interlock.tools.analysis.diagnose.findings.workload_state import has_all_pods_ready
 from interlock.tools.analysis.diagnose.inputs.context import DiagnosisContext
-from interlock.tools.analysis.diagnose.inputs.engines import (
-    detect_server_engine,
-    find_engine_server_workloads,
-)
-from interlock.tools.analysis.diagnose.inputs.log_line_group import LogLineGroup
 from interlock.tools.analysis.diagnose.log_lines import WorkloadLogLine
 from interlock.tools.analysis.diagnose.model import Brief, Finding
 from interlock.tools.analysis.diagnose.problem import RemedyKind, Symptom
@@ -46,6 +39,10 @@ _READ_ONLY_PATTERN = compile_linear(
     r"read[- ]only (?:transaction|replica|option)|^not (?:master|primary) |^NotWritablePrimary",
     ignore_case=True,
 )
+_DATABASE_IMAGE_PATTERN = compile_linear(
+    r"(?:^|/)(?:postgres(?:ql)?|postgis|timescaledb[\w-]*|spilo[\w-]*|mysql|mariadb)(?:[:@]|$)"
+)
+_DATABASE_PORTS = frozenset({5432, 3306})
 _SERVER_LOG_PATTERN = compile_linear(r"\bat character \d")
 
 
@@ -60,29 +57,22 @@ def _extract_database_error(line: WorkloadLogLine, match: Match) -> str | None:
 def find_refused_database_statements(context: DiagnosisContext) -> Iterator[Finding]:
     """Yield a finding for each workload and reason for which a database refuses its statements."""
     for group in group_matching_log_lines(context, PATTERN, _extract_database_error):
-        if is_database_workload(context, group.workload) and has_all_pods_ready(context, group.workload):
+        if _is_database_workload(context, group.workload) and has_all_pods_ready(context, group.workload):
             continue  # the server logs what it refused to one of its clients
         headline = f"The database refuses statements of {group.subject}: {group.key}"
-        finding = build_log_finding(
-            context, "database_refuses", "configuration_error", group, headline, PATTERN
-        )
-        yield (
-            replace(finding, related=_guess_database_workloads(context, group))
-            if _is_read_only_error(group.key)
-            else finding
-        )
+        yield build_log_finding(context, "database_refuses", "configuration_error", group, headline, PATTERN)
 
 
-def _guess_database_workloads(context: DiagnosisContext, group: LogLineGroup) -> tuple[ObjectRef, ...]:
-    """Return the one or two database workloads that may be refusing the statements.
-
-    If the address is in a Secret, there may be several candidates. With more than two, return an empty tuple.
-    """
-    servers = find_engine_server_workloads(
-        context, detect_server_engine(group.lines), group.workload.namespace
+def _is_database_workload(context: DiagnosisContext, ref: ObjectRef) -> bool:
+    """Return whether the workload runs a PostgreSQL or MySQL server."""
+    workload = context.workloads.get(ref)
+    # Check only the first container, because an application may have a database proxy as a sidecar.
+    containers = workload.get_children("spec", "template", "spec", "containers")[:1] if workload else []
+    return ref.kind in ("Deployment", "StatefulSet") and any(
+        _DATABASE_IMAGE_PATTERN.search(container.get_text("image"))
+        or any(port.get_int("containerPort") in _DATABASE_PORTS for port in container.get_children("ports"))
+        for container in containers
     )
-    candidates = [ref for ref in servers if ref in context.get_dependencies(group.workload)] or servers
-    return tuple(candidates) if len(candidates) <= 2 else ()
 
 
 def _is_read_only_error(refusal: str) -> bool:
@@ -93,11 +83,8 @@ def build_refused_statement_brief(finding: Finding) -> Brief:
     refusal = finding.facts["key"]
     if not _is_read_only_error(refusal):
         return Brief(f"is refused by its database: {refusal}", "run the migration, or correct the name")
-    database_clause = f" ({' or '.join(ref.name for ref in finding.related)})" if finding.related else ""
     step = "connect it to the primary, or make the database writable again"
-    return Brief(
-        f"is refused by its database{database_clause}: {refusal}", step, remedy=RemedyKind.REPAIR_DEPENDENCY
-    )
+    return Brief(f"is refused by its database: {refusal}", step, remedy=RemedyKind.REPAIR_DEPENDENCY)
 
 
 CHECK = Check(

@@ -118,5 +118,5 @@ CHECK = Check(
     build_eviction_brief,
     symptom=Symptom.EVICTED,
     remedy=RemedyKind.REPAIR_NODE,
-    traits=Trait.POD_FAULT | Trait.STOPS_WORK,
+    traits=Trait.POD_FAULT,
 )

@@ -15,7 +15,7 @@ from collections.abc import Iterator
 from datetime import datetime, timedelta
 
 from interlock.core.clusters.objects import KubeObject, ObjectRef
-from interlock.tools.analysis.diagnose.check import Check, Trait
+from interlock.tools.analysis.diagnose.check import Check
 from interlock.tools.analysis.diagnose.findings.phrases import quote_excerpt
 from interlock.tools.analysis.diagnose.findings.terminations import find_last_termination
 from interlock.tools.analysis.diagnose.findings.timeline_entries import build_condition_timeline_entry
@@ -111,5 +111,4 @@ CHECK = Check(
     build_failed_job_brief,
     symptom=Symptom.JOB_FAILED,
     remedy=RemedyKind.INVESTIGATE,
-    traits=Trait.STOPS_WORK,
 )

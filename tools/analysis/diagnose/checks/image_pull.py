@@ -170,5 +170,5 @@ CHECK = Check(
     build_image_pull_brief,
     symptom=Symptom.IMAGE_PULL,
     remedy=RemedyKind.FIX_IMAGE,
-    traits=Trait.POD_FAULT | Trait.STOPS_WORK | Trait.FIX_REPLACES_PODS,
+    traits=Trait.POD_FAULT | Trait.FIX_REPLACES_PODS,
 )

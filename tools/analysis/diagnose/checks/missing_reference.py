@@ -140,5 +140,5 @@ CHECK = Check(
     build_missing_reference_brief,
     symptom=Symptom.CANNOT_START,
     remedy=RemedyKind.CREATE_OBJECT,
-    traits=Trait.POD_FAULT | Trait.STOPS_WORK,
+    traits=Trait.POD_FAULT,
 )

@@ -45,12 +45,10 @@ def find_firing_monitors(context: DiagnosisContext) -> Iterator[Finding]:
                 (candidate for candidate in context.workloads if monitor.mentions_workload(candidate)), ref
             )
             text = f'"{monitor.name}" is in state {monitor.raw_state}'
-            facts = {"said": monitor.searchable_text}
             if monitor.suppression:
                 text += f" but is {monitor.suppression}"
-                facts["suppression"] = monitor.suppression
             yield Finding("monitors_firing", "unknown", ref, workload, Statement(text, (ToolCall.from_arguments("monitors_list"),)),
-                          severity="warning", part="effect", facts=facts)  # fmt: skip
+                          severity="warning", part="effect", facts={"suppression": monitor.suppression})  # fmt: skip
 
 
 def _list_namespaces_if_all_empty(context: DiagnosisContext) -> tuple[str, ...]:

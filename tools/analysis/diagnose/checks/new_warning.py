@@ -20,12 +20,12 @@ from interlock.core.clusters.objects import ObjectRef
 from interlock.core.text.linear_regex import Match, compile_linear
 from interlock.tools.analysis.diagnose.check import Check, Trait
 from interlock.tools.analysis.diagnose.checks import application_errors
+from interlock.tools.analysis.diagnose.checks.stale_data import STALE_DATA_PATTERN
 from interlock.tools.analysis.diagnose.findings.log_findings import (
     build_log_finding,
     group_matching_log_lines,
 )
 from interlock.tools.analysis.diagnose.findings.phrases import quote_excerpt
-from interlock.tools.analysis.diagnose.findings.producers import STALE_DATA_PATTERN
 from interlock.tools.analysis.diagnose.findings.usual_errors import is_stray_not_found_request
 from interlock.tools.analysis.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.analysis.diagnose.inputs.log_line_group import LogLineGroup

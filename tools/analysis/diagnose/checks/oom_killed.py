@@ -143,5 +143,5 @@ CHECK = Check(
     build_oom_kill_brief,
     symptom=Symptom.OOM_KILLED,
     remedy=RemedyKind.SET_RESOURCES,
-    traits=Trait.POD_FAULT | Trait.STOPS_WORK | Trait.FIX_REPLACES_PODS | Trait.ENDS_WHEN_READY,
+    traits=Trait.POD_FAULT | Trait.FIX_REPLACES_PODS | Trait.ENDS_WHEN_READY,
 )

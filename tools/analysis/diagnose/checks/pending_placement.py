@@ -155,5 +155,5 @@ CHECK = Check(
     build_pod_placement_brief,
     symptom=Symptom.UNSCHEDULABLE,
     remedy=RemedyKind.FIX_CONFIG,
-    traits=Trait.POD_FAULT | Trait.STOPS_WORK | Trait.FIX_REPLACES_PODS,
+    traits=Trait.POD_FAULT | Trait.FIX_REPLACES_PODS,
 )

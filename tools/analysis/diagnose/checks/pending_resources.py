@@ -133,7 +133,7 @@ CHECK = Check(
     build_pending_resources_brief,
     symptom=Symptom.UNSCHEDULABLE,
     remedy=RemedyKind.ADD_CAPACITY,
-    traits=Trait.POD_FAULT | Trait.STOPS_WORK | Trait.FIX_REPLACES_PODS,
+    traits=Trait.POD_FAULT | Trait.FIX_REPLACES_PODS,
 )
 
 

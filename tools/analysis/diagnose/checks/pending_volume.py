@@ -101,5 +101,5 @@ CHECK = Check(
     build_pending_volume_brief,
     symptom=Symptom.VOLUME,
     remedy=RemedyKind.INVESTIGATE,
-    traits=Trait.POD_FAULT | Trait.STOPS_WORK,
+    traits=Trait.POD_FAULT,
 )

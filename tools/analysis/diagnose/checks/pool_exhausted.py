@@ -11,24 +11,18 @@ Elsewhere: k8sgpt log.go (any line with error or failure words).
 from __future__ import annotations
 
 from collections.abc import Iterator
-from dataclasses import replace
 
 from interlock.core.text.linear_regex import Match, compile_whole_word_pattern
 from interlock.tools.analysis.diagnose.check import Check, Trait
 from interlock.tools.analysis.diagnose.checks.registry import list_check_log_patterns
-from interlock.tools.analysis.diagnose.findings.database_clients import (
-    find_database_out_of_connections,
-)
 from interlock.tools.analysis.diagnose.findings.log_findings import (
     build_log_finding,
     group_matching_log_lines,
 )
 from interlock.tools.analysis.diagnose.inputs.context import DiagnosisContext
-from interlock.tools.analysis.diagnose.inputs.log_line_group import LogLineGroup
 from interlock.tools.analysis.diagnose.log_lines import WorkloadLogLine
 from interlock.tools.analysis.diagnose.model import Brief, Finding
 from interlock.tools.analysis.diagnose.problem import RemedyKind, Symptom
-from interlock.tools.analysis.diagnose.sentences import format_name_with_namespace
 
 PATTERN = compile_whole_word_pattern(
     r"too many (connections|clients|open files)|remaining connection slots|pool (is )?exhausted|EMFILE"
@@ -46,7 +40,7 @@ def find_exhausted_pools(context: DiagnosisContext) -> Iterator[Finding]:
     for group in group_matching_log_lines(context, PATTERN, _build_group_key_unless_explained):
         match = PATTERN.search(group.sample.text)
         text = f"{group.subject} ran out of a limited resource: {match[0] if match else ''}"
-        finding = build_log_finding(
+        yield build_log_finding(
             context,
             "pool_exhausted",
             "resource_exhaustion",
@@ -55,29 +49,10 @@ def find_exhausted_pools(context: DiagnosisContext) -> Iterator[Finding]:
             PATTERN,
             facts={"said": match[0] if match else ""},
         )
-        yield _add_exhausted_database_to_finding(context, group, finding)
-
-
-def _add_exhausted_database_to_finding(
-    context: DiagnosisContext, group: LogLineGroup, finding: Finding
-) -> Finding:
-    """Return the finding with the database whose connection slots are used up, if one is found."""
-    database = find_database_out_of_connections(context, group)
-    if database is None:
-        return finding
-    finding = replace(finding, related=(database,))
-    namespace = group.workload.namespace
-    problem = "has used up its connection slots"
-    if database != group.workload:
-        problem = f"is refused by the database {format_name_with_namespace(database, implied_namespace=namespace)}, whose connection slots are used up"
-    next_step = f"close what holds the connections of {database.name}, or raise its limit"
-    return finding.with_facts(what=problem, next=next_step)
 
 
 def build_pool_exhausted_brief(finding: Finding) -> Brief:
     """Return the summary and next step for an exhausted pool or limit."""
-    if problem := finding.facts.get("what"):
-        return Brief(problem, finding.facts["next"])
     return Brief(
         f"runs out of a limited resource: {finding.facts['said']}", "raise the limit or close what holds it"
     )

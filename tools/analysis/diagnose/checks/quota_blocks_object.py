@@ -95,9 +95,7 @@ def _describe_exhausted_quota_resource(quota: KubeObject, resources: tuple[str, 
 CHECK = Check(
     find_objects_blocked_by_quota,
     build_brief_from_facts,
-    explains=frozenset(
-        {"address_wrong", "dns_failure", "missing_reference", "pending_volume", "wrong_namespace"}
-    ),
+    explains=frozenset({"address_wrong", "dns_failure", "missing_reference", "pending_volume"}),
     symptom=Symptom.NOT_CREATED,
     remedy=RemedyKind.ADD_CAPACITY,
 )

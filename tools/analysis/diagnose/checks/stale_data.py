@@ -23,13 +23,20 @@ from interlock.tools.analysis.diagnose.findings.phrases import (
     extract_error_text,
     quote_excerpt,
 )
-from interlock.tools.analysis.diagnose.findings.producers import STALE_DATA_PATTERN
 from interlock.tools.analysis.diagnose.findings.workload_state import is_recent
 from interlock.tools.analysis.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.analysis.diagnose.log_lines import WorkloadLogLine
 from interlock.tools.analysis.diagnose.model import Brief, Finding
 from interlock.tools.analysis.diagnose.problem import RemedyKind, Symptom
 
+STALE_DATA_PATTERN = compile_linear(
+    r"\b(?:stale(?:ness)?|out ?(?:of ?)?dated?|fresh(?:ness)?|not (?:been )?(?:updated|refreshed)|too old"
+    r"|older than|old data|(?:data|features?|rates?|prices?|model|index|snapshot|cache|report)s? (?:\w+ ){0,3}(?:age|old))\b"
+    r"|\b(?:is|are) \d+(?:\.\d+)? ?(?:h|hours?|d|days?) old\b"
+    r"|\blast (?:import|export|update|refresh|sync|load|write|run)\b.{0,60}\bago\b",
+    ignore_case=True,
+)
+"""Matches the phrases that programs and monitors use to report stale data."""
 _NOT_ABOUT_DATA_PATTERN = compile_linear(
     r"\bstale (?:connection|file handle|lock|lease|session|socket|pid|element|peer|branch)|revalidate"
     r"|\b(?:versions?|protocol|client|driver|kernel|browser|certificates?|tokens?|packages?|library|libraries)\b",

@@ -12,7 +12,6 @@ from itertools import pairwise
 from interlock.core.clusters.objects import ObjectRef
 from interlock.core.text.linear_regex import Match, Pattern, compile_linear
 from interlock.core.text.wording import truncate_to_whole_words
-from interlock.tools.analysis.diagnose.findings.first_sign import describe_early_warning_sign
 from interlock.tools.analysis.diagnose.findings.phrases import (
     excerpt_text_around_match,
     extract_search_text,
@@ -42,7 +41,6 @@ from interlock.tools.analysis.diagnose.log_lines import WorkloadLogLine
 from interlock.tools.analysis.diagnose.model import Category, Finding, State, Statement
 
 _SENTENCE_BREAK_PATTERN = compile_linear(r"\. [A-Z]")
-_OBJECT_NAME_PATTERN = compile_linear(r"[a-z][a-z0-9-]{2,62}")
 _SEE_ABOVE_PATTERN = compile_linear(r"\bsee\b.{0,40} above\b", ignore_case=True)
 _EXCEPTION_PATTERN = compile_linear(r"\w(?:Error|Exception): ")
 _MIN_ERROR_FREE_TIME = timedelta(minutes=10)
@@ -146,12 +144,11 @@ def build_log_finding(
     return Finding(
         check_id, category, group.subject, group.workload, Statement(headline, (evidence_call,)), state,
         since=group.first_seen, until=group.last_seen if state == "recovered" else None,
-        details=(Statement(f"{line.pod or line.service or group.workload.name} logged {quote_excerpt(excerpt)}", (evidence_call,)),
-                 *(describe_early_warning_sign(context, group.workload, group.first_seen) if state == "active" else ())),
+        details=(Statement(f"{line.pod or line.service or group.workload.name} logged {quote_excerpt(excerpt)}", (evidence_call,)),),
         facts={"key": group.key, "fresh": "yes" if group.last_seen is None or is_recent(context, group.last_seen, RECENT_WINDOW) else "no", "lines": str(len(group.lines)), "hash": pod.template_hash if pod else "",
                "container": line.container, "line": truncate_to_whole_words(line.body, _MAX_QUOTE_LENGTH),
                "node": pod.node if pod else "", "only": _find_only_affected_pod(context, group), "upstreams": _format_upstream_services(context, group),
-               "names": " ".join(match[0] for match in _OBJECT_NAME_PATTERN.finditer(line.text)), **(facts or {})}, is_certain=False, moments=build_first_log_timeline_entry(group.lines), lines=group.lines,
+               **(facts or {})}, is_certain=False, moments=build_first_log_timeline_entry(group.lines), lines=group.lines,
     )  # fmt: skip
 
 

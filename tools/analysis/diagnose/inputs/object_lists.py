@@ -26,7 +26,6 @@ MAX_SMALL_CLUSTER_NODES = 50
 
 In a larger cluster, only the nodes of the relevant pods are read.
 """
-MAX_SAME_NAME_OBJECTS = 5
 _NOT_SERVED_REASON = "not recorded or not served"
 _POD_OWNER_KINDS = ("deployments", "statefulsets", "daemonsets", "jobs")
 MIN_NAMESPACES_FOR_BULK_READ = 8
@@ -269,21 +268,6 @@ class ObjectLists:
         Return an empty tuple if they cannot be read.
         """
         return self._read_cached_objects(kind, None, quiet=True) or ()
-
-    def find_namespaces_with_object(self, kind: str, name: str) -> tuple[str, ...]:
-        """Return up to `MAX_SAME_NAME_OBJECTS` namespaces that have an object of this kind and name.
-
-        The tuple is empty if the lookup fails.
-        """
-        if self.cluster is None:
-            return ()
-        try:
-            same_name_objects = self.cluster.list_metadata(
-                kind, field_selector=build_name_field_selector(name), limit=MAX_SAME_NAME_OBJECTS
-            )
-        except InterlockError:
-            return ()
-        return tuple(sorted(kube_object.namespace for kube_object in same_name_objects.objects))
 
     def list_nodes_if_complete(self) -> tuple[KubeObject, ...]:
         """Return all nodes, or none if only some were read.

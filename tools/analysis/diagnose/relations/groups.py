@@ -11,5 +11,4 @@ CAUSE_TIME_TOLERANCE = timedelta(minutes=5)
 """The maximum time by which a cause may be observed later than its effect."""
 LOG_CHECKS = select_check_ids(Trait.LOGGED)
 POD_FAULT_CHECKS = LOG_CHECKS | select_check_ids(Trait.POD_FAULT)
-WORK_STOPPING_CHECKS = select_check_ids(Trait.STOPS_WORK)
 UNSPECIFIC_CHECKS = select_check_ids(Trait.UNSPECIFIC)

@@ -2,13 +2,11 @@
 
 from __future__ import annotations
 
-from interlock.core.text.linear_regex import compile_linear, contains_whole_name
 from interlock.tools.analysis.diagnose.findings.workload_state import list_not_ready_node_names
 from interlock.tools.analysis.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.analysis.diagnose.model import Finding
 from interlock.tools.analysis.diagnose.relations.groups import LOG_CHECKS, UNSPECIFIC_CHECKS
 
-_WAITING_PATTERN = compile_linear(r"\bwait(?:s|ing) (?:for|on|until)\b", ignore_case=True)
 _KILLED_EXIT_CODES = frozenset({"137", "143", "0", ""})
 """Exit codes of a container that was stopped from outside.
 
@@ -88,32 +86,6 @@ def link_logged_reason_to_connection_failure(
 ) -> str:
     """Link a log line that gives a reason to a connection failure of the same pod that names no peer."""
     return "" if effect.facts.get("peer") else link_findings_of_same_pod(context, cause, effect)
-
-
-def link_full_database_to_refused_client(context: DiagnosisContext, cause: Finding, effect: Finding) -> str:
-    """Link a database that has no free connection slot to a client that it refuses."""
-    is_same_database = (
-        cause.related == effect.related == (cause.workload,) and cause.workload != effect.workload
-    )
-    return f"{cause.workload} refuses {effect.workload}" if is_same_database else ""
-
-
-def link_dependency_to_waiting_pod(context: DiagnosisContext, cause: Finding, effect: Finding) -> str:
-    """Link a workload to a pod in the same namespace whose last log line says that it waits for that workload
-    by name.
-    """
-    dependency = cause.workload
-    lines = context.list_pod_log_lines(effect.subject) if dependency != effect.workload else []
-    is_waiting = (
-        bool(lines)
-        and dependency.namespace == effect.workload.namespace
-        and _WAITING_PATTERN.search(lines[-1].text)
-    )
-    return (
-        f"{effect.subject} logs that it waits for {dependency.name}"
-        if is_waiting and contains_whole_name(lines[-1].text, dependency.name)
-        else ""
-    )
 
 
 def link_volume_claim_to_pod(context: DiagnosisContext, cause: Finding, effect: Finding) -> str:

@@ -11,22 +11,17 @@ from dataclasses import dataclass
 from interlock.tools.analysis.diagnose.checks import (
     address_wrong,
     certificate_not_renewed,
-    context_length,
     cpu_default,
     node_link,
-    node_routing,
     service_on_standby,
-    slow_service,
 )
 from interlock.tools.analysis.diagnose.checks.registry import load_all_checks
-from interlock.tools.analysis.diagnose.findings.producers import explain_producer_consumer_link
 from interlock.tools.analysis.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.analysis.diagnose.model import Finding
 from interlock.tools.analysis.diagnose.relations.groups import (
     LOG_CHECKS,
     POD_FAULT_CHECKS,
     UNSPECIFIC_CHECKS,
-    WORK_STOPPING_CHECKS,
 )
 from interlock.tools.analysis.diagnose.relations.peers import (
     link_backend_to_service,
@@ -42,13 +37,11 @@ from interlock.tools.analysis.diagnose.relations.peers import (
 )
 from interlock.tools.analysis.diagnose.relations.pods import (
     link_crash_to_failing_probe,
-    link_dependency_to_waiting_pod,
     link_down_node_to_daemonset_shortfall,
     link_eviction_to_replacement_pod,
     link_failing_probe_to_killed_container,
     link_findings_of_same_pod,
     link_findings_of_same_workload,
-    link_full_database_to_refused_client,
     link_logged_error_to_crash,
     link_logged_reason_to_connection_failure,
     link_misconfigured_probe_to_logged_errors,
@@ -134,8 +127,6 @@ RULES: tuple[CausalRule, ...] = (
     CausalRule(frozenset({"pvc_filling"}), frozenset({"pvc_filling"}), link_full_disk_to_client_error),
     CausalRule(frozenset({"pvc_filling"}), frozenset({"pvc_filling"}), link_earlier_store_failure_to_client, checks_time_order=True),
     CausalRule(frozenset({"recent_rollout"}), frozenset({"server_errors"}), link_rollout_to_server_errors, is_likely=True),
-    CausalRule(frozenset({"recent_rollout"}), frozenset({"context_length"}), context_length.link_lowered_limit_to_refusal),
-    CausalRule(frozenset({"context_length"}), frozenset({"application_errors"}), context_length.link_refusal_to_caller_error, checks_time_order=True),
     CausalRule(POD_FAULT_CHECKS - LOG_CHECKS, frozenset({"usage_at_limit", "hpa"}), link_findings_of_same_workload),
     CausalRule(frozenset({"usage_at_limit"}), frozenset({"hpa"}), link_findings_of_same_workload),
     CausalRule(_ALL_FAULT_CHECKS, frozenset({"monitors_firing"}), link_findings_of_same_workload),
@@ -146,15 +137,9 @@ RULES: tuple[CausalRule, ...] = (
     CausalRule(frozenset({"service_on_standby"}), frozenset({"database_refuses"}), service_on_standby.explain_writes_through_standby_service),
     CausalRule(frozenset({"certificate_not_renewed"}), frozenset({"certificate_expired", "custom_resource"}), certificate_not_renewed.link_failed_renewal_to_effect, checks_time_order=True),
     CausalRule(frozenset({"address_wrong"}), frozenset({"connection_failure"}), address_wrong.link_wrong_address_to_failure, checks_time_order=True),
-    CausalRule(frozenset({"node_routing"}), frozenset({"connection_failure"}), node_routing.explain_call_from_broken_node),
-    CausalRule(frozenset({"node_link"}), frozenset({"slow_service", "monitors_firing", "connection_failure"}), node_link.explain_link_to_degraded_node, is_likely=True),
-    CausalRule(frozenset({"slow_service", "usage_at_limit", "near_limit"}), frozenset({"slow_service"}), slow_service.explain_wait_on_slow_dependency),
-    CausalRule(frozenset({"usage_at_limit", "near_limit"}), frozenset({"slow_service"}), link_findings_of_same_workload),
+    CausalRule(frozenset({"node_link"}), frozenset({"monitors_firing", "connection_failure"}), node_link.explain_link_to_degraded_node, is_likely=True),
     CausalRule(frozenset({"probe_failing"}), frozenset({"application_errors", "connection_failure"}), link_misconfigured_probe_to_logged_errors),
     CausalRule(LOG_CHECKS - UNSPECIFIC_CHECKS - {"connection_failure"}, frozenset({"connection_failure"}), link_logged_reason_to_connection_failure),
-    CausalRule(frozenset({"pool_exhausted"}), frozenset({"pool_exhausted"}), link_full_database_to_refused_client, checks_time_order=True),
     CausalRule(frozenset({"oom_killed"}), frozenset({"container_cannot_start"}), link_findings_of_same_pod),
     CausalRule(frozenset({"recent_rollout"}), _POD_TEMPLATE_CHECKS, link_rollout_field_to_fault),
-    CausalRule(WORK_STOPPING_CHECKS, frozenset({"probe_failing", "pods_not_ready"}), link_dependency_to_waiting_pod, checks_time_order=True),
-    CausalRule(WORK_STOPPING_CHECKS, frozenset({"stale_data", "monitors_firing"}), explain_producer_consumer_link, is_likely=True),
 )  # fmt: skip

@@ -4,14 +4,10 @@ It fetches the evidence for the claims through the registry, in few calls.
 
 A claim that a check inferred from evidence cites that evidence and this report, which states the inference. A
 claim of absence cites only this report.
-
-The result claims that infrastructure code holds the value behind a cause only if the block with the value
-also names the workload. A text match alone is not enough.
 """
 
 from __future__ import annotations
 
-import re
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 from datetime import datetime
@@ -19,18 +15,14 @@ from datetime import datetime
 from pydantic import JsonValue
 
 from interlock.core.clock import format_time
-from interlock.core.clusters.objects import ObjectRef
 from interlock.core.errors import InterlockError
 from interlock.core.evidence.gaps import format_unread
 from interlock.core.evidence.model import Evidence, QueryLocator
-from interlock.core.formats.json_view import JsonView, view_json
 from interlock.core.text.wording import format_count, join_first_names
-from interlock.tools.analysis.diagnose.causes.rollouts import build_coincidence_statement
 from interlock.tools.analysis.diagnose.engine import CheckedDiagnosis
-from interlock.tools.analysis.diagnose.findings.phrases import quote_excerpt
 from interlock.tools.analysis.diagnose.findings.workload_state import list_current_serving_pods
 from interlock.tools.analysis.diagnose.inputs.context import DiagnosisContext
-from interlock.tools.analysis.diagnose.model import Chain, Claim, Finding, Moment
+from interlock.tools.analysis.diagnose.model import Claim, Finding, Moment
 from interlock.tools.analysis.diagnose.problem import Problem
 from interlock.tools.analysis.diagnose.report.all_clear import list_unjudged_conditions
 from interlock.tools.analysis.diagnose.report.changes import (
@@ -62,8 +54,6 @@ from interlock.tools.analysis.diagnose.sentences import (
     describe_problem_impact,
     describe_problem_state,
 )
-from interlock.tools.knowledge.library import KnowledgeBase
-from interlock.tools.knowledge.pages import get_excerpt_path
 from interlock.tools.tool import Context, ToolCall
 from interlock.tools.typed_tool import TypedResult
 
@@ -73,8 +63,6 @@ SELF_EVIDENCE_ID = "self"
 
 The result gets its own id only after the tool returns.
 """
-_FIELD_CHANGE_PATTERN = re.compile(r"changed (?P<path>\S+) from .+ to (?P<value>\S+)$")
-_RESOURCE_SECTION_PATTERN = re.compile(r"(limits|requests)\b")
 
 
 def build_diagnosis_result(
@@ -89,10 +77,7 @@ def build_diagnosis_result(
         context, diagnosis_context.cloud.evidence_by_call if diagnosis_context.cloud else {}
     )
     if diagnosed.chains and verdict.state == "active":
-        code_claims = (
-            *build_code_location_claims(diagnosed.chains[0], context),
-            *build_terraform_owner_claims(diagnosed.chains[0], context),
-        )
+        code_claims = build_terraform_owner_claims(diagnosed.chains[0], context)
         verdict = replace(verdict, claims=(*verdict.claims, *code_claims))
     evidence_ids_by_claim = {
         claim.text: tuple(collector.iter_claim_evidence_ids(claim.text, claim.evidence_calls))
@@ -151,10 +136,7 @@ def build_diagnosis_result(
             timeline=timeline,
             ruled_out=list(verdict.ruled_out),
             confidence=verdict.confidence,
-            brief_facts=[
-                build_brief_facts_json(*pair)
-                for pair in zip(problems, (*chains, *[None] * len(problems)), strict=False)
-            ],
+            brief_facts=list(map(build_brief_facts_json, problems)),
         ),
         problems=problems,
         noise=list(noise),
@@ -340,8 +322,7 @@ def _iter_report_lines(
     for moment in verdict.timeline:
         yield f"{format_time(moment.at)} {moment.statement.text}"
     for finding in diagnosed.side_findings[:20]:
-        if build_coincidence_statement(finding).text not in claims:
-            yield f"also seen: {finding.headline.text}"
+        yield f"also seen: {finding.headline.text}"
     for check_result in diagnosed.check_results:
         if outcome := _summarize_findings(check_result.findings):
             yield f"checked {check_result.check}: {outcome}"
@@ -351,60 +332,3 @@ def _summarize_findings(findings: Sequence[Finding]) -> str:
     outcomes = [f"a note: {finding.headline.text}" for finding in findings if finding.is_note]
     outcomes += [f"over now: {finding.headline.text}" for finding in findings if finding.state == "recovered"]
     return outcomes[0] if outcomes else ""
-
-
-def build_code_location_claims(chain: Chain, context: Context) -> list[Claim]:
-    """Return a claim that cites the line of infrastructure code that now sets the value behind the cause, if
-    one is found.
-    """
-    if context.get_backend(KnowledgeBase) is None:
-        return []
-    field_and_value = next(_iter_suspect_field_values(chain), None)
-    if field_and_value is None:
-        return []
-    path, value = field_and_value
-    field = re.split(r"[.\]]", path)[-1]
-    workload = chain.root.workload
-    call = ToolCall.from_arguments("iac_search", query=f"{workload.name} {field} {value}", limit=5)
-    try:
-        search_result = context.call_tool(call.tool, dict(call.args))
-    except InterlockError:
-        return []
-    for piece in view_json(search_result.data).get_children("pieces"):
-        line = _find_line_setting_value(piece, workload, path, field, value)
-        if line:
-            number, text = line
-            return [Claim(f"{get_excerpt_path(piece)}:{number} {quote_excerpt(text)}", "cause", (call,))]
-    return []
-
-
-def _iter_suspect_field_values(chain: Chain) -> Iterator[tuple[str, str]]:
-    for change in chain.changes:
-        for statement in (change.headline, *change.details):
-            match = _FIELD_CHANGE_PATTERN.search(statement.text)
-            if match and match["value"] != "(not":
-                yield match["path"], match["value"]
-    if chain.root.facts.get("limit"):
-        yield "resources.limits.memory", chain.root.facts["limit"]
-    if chain.root.check == "image_pull" and chain.root.facts.get("image"):
-        yield "image", chain.root.facts["image"]
-
-
-def _find_line_setting_value(
-    piece: JsonView, workload: ObjectRef, path: str, field: str, value: str
-) -> tuple[int, str] | None:
-    lines = piece.get_text("text").split("\n")
-    full_text = piece.get_text("text")
-    if not any(
-        re.search(rf"(?<![\w-]){re.escape(name)}(?![\w-])", full_text)
-        for name in (workload.name, workload.name.replace("-", "_"))
-    ):
-        return None
-    section = match[1] if (match := _RESOURCE_SECTION_PATTERN.search(path)) else ""
-    is_in_section = not section
-    for index, text in enumerate(lines):
-        if section and _RESOURCE_SECTION_PATTERN.search(text):
-            is_in_section = _RESOURCE_SECTION_PATTERN.search(text)[1] == section  # type: ignore[index]
-        if is_in_section and field in text and re.search(rf"(?<![\w.]){re.escape(value)}(?![\w])", text):
-            return (piece.get_int("start") or 1) + index, text.strip()
-    return None

@@ -12,7 +12,6 @@ from pydantic import JsonValue
 from interlock.core.clock import format_time
 from interlock.core.clusters.objects import ObjectRef
 from interlock.tools.analysis.changes.fields import format_field_change_briefly
-from interlock.tools.analysis.diagnose.causes.rollouts import format_rollout_summary
 from interlock.tools.analysis.diagnose.chains import find_probable_downstream_links, list_certain_effects
 from interlock.tools.analysis.diagnose.checks.usual_errors import (
     DURING_ROLLOUT_PHRASE,
@@ -33,7 +32,7 @@ from interlock.tools.analysis.diagnose.findings.workload_state import (
     read_ready_and_desired_counts,
 )
 from interlock.tools.analysis.diagnose.inputs.context import DiagnosisContext
-from interlock.tools.analysis.diagnose.model import CausalLink, Chain, Finding, Statement, VerdictState
+from interlock.tools.analysis.diagnose.model import CausalLink, Chain, Finding, VerdictState
 from interlock.tools.analysis.diagnose.problem import (
     Cause,
     Noise,
@@ -108,7 +107,7 @@ def build_problem_from_chain(
             "affects": tuple(
                 sorted(ref for ref in affected_workloads - {chain.root.workload} if ref in context.workloads)
             ),
-            "support": tuple(_convert_statement_to_support(statement) for statement in statements),
+            "support": tuple(Support(text=statement.text) for statement in statements),
         }
     )
     return _apply_likely_effects(
@@ -189,9 +188,7 @@ def build_problem_from_finding(context: DiagnosisContext, finding: Finding, stat
         quote=finding.facts.get("line", ""),
         remedies=build_finding_remedy(finding),
         related=finding.related,
-        support=tuple(
-            _convert_statement_to_support(statement) for statement in (finding.headline, *finding.details[:2])
-        ),
+        support=tuple(Support(text=statement.text) for statement in (finding.headline, *finding.details[:2])),
     )
 
 
@@ -280,7 +277,7 @@ def _convert_reason_to_past_tense(reason: str) -> str:
     return converted or reason
 
 
-def build_brief_facts_json(problem: Problem, chain: Chain | None) -> dict[str, JsonValue]:
+def build_brief_facts_json(problem: Problem) -> dict[str, JsonValue]:
     """Return the problem as JSON, with the keys of `verdict.brief_facts`."""
     cause, subject = problem.cause, problem.subject
     change: JsonValue = None
@@ -303,21 +300,9 @@ def build_brief_facts_json(problem: Problem, chain: Chain | None) -> dict[str, J
         "change": change,
         "affects": list[JsonValue](sorted({ref.name for ref in problem.affects})),
         "may_affect": list[JsonValue](sorted({ref.name for ref in problem.may_affect})),
-        "changed_then": [
-            format_rollout_summary(finding, subject.namespace) for finding in chain.nearby_rollouts
-        ]
-        if chain
-        else [],
-        "changed_peer": format_rollout_summary(chain.peer_rollout, subject.namespace)
-        if chain and chain.peer_rollout
-        else "",
         "check": problem.check,
         "next": format_remedy_steps(problem),
         "cause": describe_problem_cause(problem),
         "serving": problem.serving,
         "state": problem.state,
     }
-
-
-def _convert_statement_to_support(statement: Statement) -> Support:
-    return Support(text=statement.text, first_sign=statement.is_first_sign)

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator
 from datetime import timedelta
 
 from interlock.core.text.wording import format_count
@@ -11,7 +11,6 @@ from interlock.tools.analysis.diagnose.engine import CheckedDiagnosis
 from interlock.tools.analysis.diagnose.findings.phrases import list_pods_with_recorded_status
 from interlock.tools.analysis.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.analysis.diagnose.inputs.views import Container
-from interlock.tools.analysis.diagnose.model import Statement
 
 _RESTART_WINDOW = timedelta(minutes=60)
 _PASSED_POD_CHECKS = {
@@ -22,18 +21,13 @@ _PASSED_POD_CHECKS = {
 _MAX_SENTENCES = 12
 
 
-def list_ruled_out_causes(
-    context: DiagnosisContext, diagnosed: CheckedDiagnosis, statements: Sequence[Statement] = ()
-) -> tuple[str, ...]:
-    """Return sentences about the ruled-out causes, the most informative first.
-
-    A finding that `statements` mention is not repeated.
-    """
+def list_ruled_out_causes(context: DiagnosisContext, diagnosed: CheckedDiagnosis) -> tuple[str, ...]:
+    """Return sentences about the ruled-out causes, the most informative first."""
     sentences = (
         *_describe_ready_sibling_pods(context, diagnosed),
         *_describe_absence_of_restarts(context),
         *_describe_terminating_pods(diagnosed),
-        *_describe_side_findings(diagnosed, statements),
+        *_describe_side_findings(diagnosed),
         describe_harmless_errors(context),
         *_describe_passed_pod_checks(context, diagnosed),
         *_describe_surroundings(context, diagnosed),
@@ -113,14 +107,9 @@ def _has_restarted_recently(context: DiagnosisContext, container: Container) -> 
     )
 
 
-def _describe_side_findings(diagnosed: CheckedDiagnosis, statements: Sequence[Statement]) -> Iterator[str]:
+def _describe_side_findings(diagnosed: CheckedDiagnosis) -> Iterator[str]:
     """Yield up to three findings that no rule links to the cause, if there is a cause."""
-    side_findings = [
-        finding
-        for finding in diagnosed.side_findings
-        if not any(finding.headline.text in statement.text for statement in statements)
-    ]
-    for finding in side_findings[:3] if diagnosed.chains else ():
+    for finding in diagnosed.side_findings[:3] if diagnosed.chains else ():
         yield f"also seen: {finding.headline.text}"
 
 

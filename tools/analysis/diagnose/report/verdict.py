@@ -8,10 +8,6 @@ from datetime import timedelta
 from typing import Literal
 
 from interlock.core.clusters.objects import ObjectRef
-from interlock.tools.analysis.diagnose.causes.rollouts import (
-    build_coincidence_statement,
-    list_changes_near_onset,
-)
 from interlock.tools.analysis.diagnose.chains import find_probable_downstream_links
 from interlock.tools.analysis.diagnose.engine import CheckedDiagnosis, list_unrelated_node_faults
 from interlock.tools.analysis.diagnose.findings.onset import find_problem_onset
@@ -126,14 +122,10 @@ def _build_active_problem_verdict(context: DiagnosisContext, diagnosed: CheckedD
     ]
     problems = tuple(build_problem_from_chain(context, chain, diagnosed.edges) for chain in diagnosed.chains)
     likely_links = find_probable_downstream_links(main_chain.root, diagnosed.edges)
-    context_statements = [
-        *_describe_likely_causes(likely_links),
-        *map(build_coincidence_statement, main_chain.nearby_rollouts),
-    ]
-    claims += _iter_nearby_change_claims(diagnosed.chains)
+    context_statements = list(_describe_likely_causes(likely_links))
     claims += [Claim(statement.text, "context", statement.evidence_calls) for statement in context_statements]
     chain_texts = [claim.text for claim in claims if claim.role in ("cause", "symptom")]
-    ruled_out_sentences = list_ruled_out_causes(context, diagnosed, context_statements)
+    ruled_out_sentences = list_ruled_out_causes(context, diagnosed)
     return Diagnosis(
         _categorize_root_cause(main_chain, problems[0]),
         "active",
@@ -152,17 +144,6 @@ def _build_active_problem_verdict(context: DiagnosisContext, diagnosed: CheckedD
         (*_deduplicate_claims(claims), *(Claim(text, "ruled_out") for text in ruled_out_sentences)),
         problems,
     )
-
-
-def _iter_nearby_change_claims(chains: Sequence[Chain]) -> Iterator[Claim]:
-    """Yield claims about changes elsewhere at or before the start of each chain."""
-    for chain in chains:
-        statements = list(map(build_coincidence_statement, chain.nearby_rollouts))
-        if chain.peer_rollout:
-            statements.append(
-                build_coincidence_statement(chain.peer_rollout, "Changed before, and named by the error")
-            )
-        yield from (Claim(statement.text, "context", statement.evidence_calls) for statement in statements)
 
 
 def _describe_likely_causes(edges: Sequence[CausalLink]) -> Iterator[Statement]:
@@ -384,7 +365,7 @@ def _list_target_log_lines(context: DiagnosisContext) -> list[WorkloadLogLine]:
 
 
 def _is_firing_monitor_contradicted(context: DiagnosisContext, diagnosed: CheckedDiagnosis) -> bool:
-    """Return whether exactly one monitor of the targets fires, against their other monitors and log.
+    """Return whether only one monitor fires, a monitor of the targets, against their other monitors and log.
 
     At least two other monitors must be OK. Silence is no contradiction. The alert remains valid if the log
     has no line from the last minutes, has a recent warning or any error, or if a target workload was changed.
@@ -394,7 +375,8 @@ def _is_firing_monitor_contradicted(context: DiagnosisContext, diagnosed: Checke
         for monitor in context.monitors or ()
         if any(monitor.mentions_workload(ref) for ref in context.target_workloads)
     ]
-    firing = [monitor for monitor in target_monitors if monitor.state == "firing"]
+    firing = [monitor for monitor in context.monitors or () if monitor.state == "firing"]
+    is_lone = len(firing) == 1 and firing[0] in target_monitors
     ok_count = sum(monitor.state == "ok" for monitor in target_monitors)
     lines = _list_target_log_lines(context)
     recent_lines = [line for line in lines if is_recent(context, line.at)]
@@ -407,7 +389,7 @@ def _is_firing_monitor_contradicted(context: DiagnosisContext, diagnosed: Checke
         and not any(line.warns for line in recent_lines)
         and not any(line.bad for line in lines)
     )
-    return len(firing) == 1 and ok_count >= _MIN_OK_MONITORS and is_log_clean and not has_changed
+    return is_lone and ok_count >= _MIN_OK_MONITORS and is_log_clean and not has_changed
 
 
 def _is_state_alert_outdated(context: DiagnosisContext, chain: Chain) -> bool:
@@ -505,20 +487,9 @@ def _build_unknown_cause_verdict(context: DiagnosisContext, diagnosed: CheckedDi
         for finding in context_findings
         for statement in (finding.headline, *finding.details)
     ]
-    alert = context.scope.alert
-    coinciding_rollouts = list(
-        map(
-            build_coincidence_statement,
-            list_changes_near_onset(diagnosed.side_findings, alert.starts_at if alert else None)[:2],
-        )
-    )
-    claims += [
-        Claim(statement.text, "context", statement.evidence_calls) for statement in coinciding_rollouts
-    ]
     problems = [
         build_problem_from_chain(context, chain, diagnosed.edges, "unknown") for chain in diagnosed.chains
     ]
-    claims += _iter_nearby_change_claims(diagnosed.chains)
     target_names = (
         ", ".join(str(ref) for ref in sorted(context.target_workloads or context.targets)[:2])
         or ", ".join(context.namespaces[:3])
@@ -529,7 +500,7 @@ def _build_unknown_cause_verdict(context: DiagnosisContext, diagnosed: CheckedDi
         if symptoms or context.scope.alert
         else f"Nothing could be concluded about {target_names}"
     )
-    ruled_out_sentences = list_ruled_out_causes(context, diagnosed, coinciding_rollouts)
+    ruled_out_sentences = list_ruled_out_causes(context, diagnosed)
     return Diagnosis(
         "unknown",
         "unknown",
@@ -539,7 +510,6 @@ def _build_unknown_cause_verdict(context: DiagnosisContext, diagnosed: CheckedDi
                 _ensure_final_punctuation(finding.headline.text)
                 for finding in (*context_findings, *symptoms)[:2]
             ),
-            *(_ensure_final_punctuation(statement.text) for statement in coinciding_rollouts[:1]),
             *(
                 _ensure_final_punctuation(limit[0].upper() + limit[1:])
                 for limit in context.list_limitations()[:2]

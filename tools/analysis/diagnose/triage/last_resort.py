@@ -11,7 +11,7 @@ from dataclasses import replace
 from interlock.tools.analysis.diagnose.model import CausalLink, Finding
 
 _SYMPTOM_ONLY_CHECKS = frozenset(
-    {"application_errors", "crash_loop", "failing_requests", "probe_failing", "server_errors", "slow_service"}
+    {"application_errors", "crash_loop", "failing_requests", "probe_failing", "server_errors"}
 )
 """Checks that report that a program fails, but not why."""
 
