@@ -45,7 +45,7 @@ def measure(entry: Entry, arguments: Sequence[str], *, unseen: bool) -> tuple[in
     if entry.kind == "proof" and not all(figure.holds for figure in result.figures):
         code = code or 1  # click drops what a command returns
     judged_by_exit_code = entry.kind == "proof" and code in (0, 1)
-    if entry.kind == "tool" or not (result.counts or result.figures or judged_by_exit_code):
+    if entry.kind == "tool" or not (result.counts or result.figures or result.timings or judged_by_exit_code):
         return code, None
     return code, Row(
         suite=entry.name,
@@ -61,6 +61,7 @@ def measure(entry: Entry, arguments: Sequence[str], *, unseen: bool) -> tuple[in
         written_by=entry.written_by,
         judged_by=entry.judged_by,
         figures=tuple(result.figures),
+        timings=tuple(result.timings),
         passed=None if result.counts else code == 0 and all(figure.holds for figure in result.figures),
         seconds=round(time.monotonic() - begun, 1),
     )

@@ -7,7 +7,7 @@ from contextlib import contextmanager
 from contextvars import ContextVar
 from dataclasses import dataclass, field
 
-from evals.rows import BUILT_IN, Counts, Measurement
+from evals.rows import BUILT_IN, Counts, Measurement, Timing
 
 
 @dataclass
@@ -16,6 +16,7 @@ class RunResult:
 
     counts: Counts | None = None
     figures: list[Measurement] = field(default_factory=list)
+    timings: list[Timing] = field(default_factory=list)
     cases: str = ""
     unseen: bool = False
     model: str = BUILT_IN

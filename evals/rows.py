@@ -27,6 +27,7 @@ VERSION_BY_RELEASE = {
 }
 """The releases that rows name by their commit. Later rows name the version."""
 Z_95 = 1.96
+GROWTH_OF_INPUT = 10
 
 
 class Counts(StrictModel):
@@ -71,6 +72,29 @@ class Measurement(StrictModel):
     peer: str = ""
 
 
+class Timing(StrictModel):
+    """One line of the bench's table, in CPU seconds. A wrong answer has no time. The peer had the tenfold input."""
+
+    feature: str
+    interface: str
+    usual_input: str
+    usual_seconds: float | None
+    tenfold_seconds: float | None
+    peer: str
+    peer_seconds: float
+
+    @property
+    def growth(self) -> float | None:
+        if self.usual_seconds is None or self.tenfold_seconds is None:
+            return None
+        return self.tenfold_seconds / self.usual_seconds
+
+    @property
+    def holds(self) -> bool:
+        """Both answers are right, and the cost grows no faster than the input."""
+        return self.growth is not None and self.growth <= GROWTH_OF_INPUT
+
+
 class Row(StrictModel):
     """One run of a suite, bench or proof."""
 
@@ -88,6 +112,7 @@ class Row(StrictModel):
     written_by: str = ""
     judged_by: str = ""
     figures: tuple[Measurement, ...] = ()
+    timings: tuple[Timing, ...] = ()
     passed: bool | None = Field(
         default=None, description="A bench or proof ended with 0 and met its targets."
     )

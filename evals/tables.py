@@ -5,15 +5,17 @@ from __future__ import annotations
 import re
 from collections import defaultdict
 from collections.abc import Callable, Iterable, Sequence
+from itertools import groupby
 
 from evals.entries import ENTRIES
 from evals.places import RESULTS, ROOT
-from evals.rows import BUILT_IN, Counts, Measurement, Row, pooled, read_rows
+from evals.rows import BUILT_IN, Counts, Measurement, Row, Timing, pooled, read_rows
 
 RESULTS_PAGE = ROOT / "evals/RESULTS.md"
 BLOCK = re.compile(r"(<!-- python -m evals table: (\w+) -->\n).*?(<!-- end -->)", re.DOTALL)
 _MANUAL_PAGES = ("docs/figures.md",)
 _OUTCOME_HEADINGS = ("asked", "right (95 % interval)", "partly", "wrong", "abstained")
+_TIMING_HEADINGS = ("Feature", "Through", "Usual", "Tenfold", "Growth", "Peer", "Ratio")
 _NO_TARGET = ("", "none", "told")
 
 
@@ -57,11 +59,33 @@ def render_passed_table(rows: Sequence[Row]) -> str:
     return _render_table(("version", "benches and proofs"), lines)
 
 
+def render_bench_table(rows: Sequence[Row]) -> str:
+    """Show the newest run of the whole bench."""
+    runs = [row for row in rows if row.timings and not row.arguments]
+    if not runs:
+        return ""
+    return f"\nVersion {runs[-1].version}, on {runs[-1].machine}:\n\n{render_timings(runs[-1].timings)}\n"
+
+
+def render_timings(timings: Sequence[Timing]) -> str:
+    """Name each input above its lines, and each feature and peer only in its first line."""
+    lines: list[tuple[str, ...]] = []
+    for usual_input, input_timings in groupby(timings, key=lambda timing: timing.usual_input):
+        lines.append((f"**{usual_input}**", *[""] * (len(_TIMING_HEADINGS) - 1)))
+        for feature, feature_timings in groupby(input_timings, key=lambda timing: timing.feature):
+            first, *others = feature_timings
+            peer = f"{first.peer} {_format_number(first.peer_seconds)}"
+            lines.append((feature, *_format_timing(first, peer)))
+            lines += [("", *_format_timing(timing, "")) for timing in others]
+    return _render_table(_TIMING_HEADINGS, lines)
+
+
 _RENDERER_BY_TABLE: dict[str, Callable[[Sequence[Row]], str]] = {
     "unseen": render_unseen_table,
     "development": render_development_table,
     "missed": render_missed_table,
     "passed": render_passed_table,
+    "bench": render_bench_table,
 }
 
 
@@ -143,6 +167,24 @@ def _format_miss(figure: Measurement) -> tuple[str, str, str]:
     value = f"{figure.value:,.0f}" if figure.value >= 100 else f"{figure.value:.3g}"
     amount = f"{value} {figure.unit.removesuffix('share')}".strip()
     return figure.name.replace("_", " "), amount, figure.target
+
+
+def _format_timing(timing: Timing, peer: str) -> tuple[str, ...]:
+    if timing.usual_seconds is None or timing.tenfold_seconds is None:
+        return timing.interface, "", "", "**wrong answer**", peer, ""
+    growth = _format_number(timing.tenfold_seconds / timing.usual_seconds)
+    return (
+        timing.interface,
+        _format_number(timing.usual_seconds),
+        _format_number(timing.tenfold_seconds),
+        growth if timing.holds else f"**{growth}**",
+        peer,
+        _format_number(timing.tenfold_seconds / timing.peer_seconds),
+    )
+
+
+def _format_number(number: float) -> str:
+    return f"{number:,.0f}" if number >= 10 else f"{float(f'{number:.2g}'):g}"
 
 
 def _render_table(headings: Sequence[str], lines: Iterable[Sequence[str]]) -> str:

@@ -32,6 +32,14 @@ _OUTAGE_BENCHES = (
 BENCHES = (
     Entry(
         "bench",
+        "bench",
+        "Each feature through each interface, on a usual input and on ten times that, beside a peer",
+        "evals.bench.features.command",
+        fetch=needs.embedder,
+        servers=True,
+    ),
+    Entry(
+        "bench",
         "nezha",
         "The slow service in real traces of injected faults (Nezha)",
         "evals.slowdowns.nezha",
