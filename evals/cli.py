@@ -12,8 +12,8 @@ import click
 from evals.entries import ENTRIES, Entry
 from evals.launch import launch, measure
 from evals.places import RESULTS, cache
-from evals.rows import append_row
-from evals.tables import RESULTS_PAGE, read_rows_for_tables, replace_tables
+from evals.rows import append_row, read_rows
+from evals.tables import PAGES, replace_tables
 from interlock.core.errors import InterlockError
 
 HELP = ("-h", "--help")
@@ -34,7 +34,7 @@ def main() -> None:
       python -m evals list
       python -m evals run incidents
       python -m evals run lab --recorded --model anthropic:claude-sonnet-5-6
-      python -m evals run bench-startup --write
+      python -m evals run bench --only "log lines"
     """
 
 
@@ -66,7 +66,7 @@ def run(
     Examples:
       python -m evals run logs --all
       python -m evals run lab --recorded --model ollama:qwen3
-      python -m evals run prove-serve --minutes 2 --write
+      python -m evals run safety --write
     """
     if name is None or name in HELP:
         click.echo(context.get_help())
@@ -89,9 +89,10 @@ def run(
 
 @main.command()
 def table() -> None:
-    """Write the tables in evals/RESULTS.md from the rows in evals/results."""
-    page_text = RESULTS_PAGE.read_text(encoding="utf-8")
-    RESULTS_PAGE.write_text(replace_tables(page_text, read_rows_for_tables()), encoding="utf-8")
+    """Write the tables in evals/RESULTS.md and docs/figures.md from the rows in evals/results."""
+    for page in PAGES:
+        page_text = page.read_text(encoding="utf-8")
+        page.write_text(replace_tables(page_text, read_rows(RESULTS)), encoding="utf-8")
 
 
 @contextmanager

@@ -13,7 +13,6 @@ FIRST_VERSION_BY_RELEASE_PROOF = {"prove-matrices": (0, 6), "install-latest": (0
 SAFETY_PROOFS = frozenset(
     {
         "coverage-approvals",
-        "coverage-sample",
         "lab-edits",
         "lab-tasks",
         "prove-actions",

@@ -1,4 +1,4 @@
-"""Writes the tables of figures in evals/RESULTS.md from the committed rows."""
+"""Writes the tables of figures in evals/RESULTS.md and docs/figures.md from the committed rows."""
 
 from __future__ import annotations
 
@@ -8,21 +8,15 @@ from collections.abc import Callable, Iterable, Sequence
 from itertools import groupby
 
 from evals.entries import ENTRIES
-from evals.places import RESULTS, ROOT
-from evals.rows import BUILT_IN, Counts, Measurement, Row, Timing, pooled, read_rows
+from evals.places import ROOT
+from evals.rows import BUILT_IN, GROWTH_OF_INPUT, Counts, Measurement, Row, Timing, pooled
 
-RESULTS_PAGE = ROOT / "evals/RESULTS.md"
+_MANUAL_PAGE = ROOT / "docs/figures.md"
+PAGES = (ROOT / "evals/RESULTS.md", _MANUAL_PAGE)
 BLOCK = re.compile(r"(<!-- python -m evals table: (\w+) -->\n).*?(<!-- end -->)", re.DOTALL)
-_MANUAL_PAGES = ("docs/figures.md",)
 _OUTCOME_HEADINGS = ("asked", "right (95 % interval)", "partly", "wrong", "abstained")
 _TIMING_HEADINGS = ("Feature", "Through", "Usual", "Tenfold", "Growth", "Peer", "Ratio")
 _NO_TARGET = ("", "none", "told")
-
-
-def read_rows_for_tables() -> list[Row]:
-    """Return the committed rows, without those of the suites whose figures the manual gives."""
-    manual_text = "".join((ROOT / name).read_text(encoding="utf-8") for name in _MANUAL_PAGES)
-    return [row for row in read_rows(RESULTS) if f"`{row.suite}`" not in manual_text]
 
 
 def render_unseen_table(rows: Sequence[Row]) -> str:
@@ -39,9 +33,9 @@ def render_development_table(rows: Sequence[Row]) -> str:
 
 
 def render_missed_table(rows: Sequence[Row]) -> str:
-    """Show each bench and proof whose newest run failed, with one line for each missed target."""
+    """Show each current run that failed, with one line for each missed target."""
     lines = []
-    for run in _list_newest_bench_runs(rows):
+    for run in _list_current_runs(rows):
         if not _has_passed(run):
             lines += _build_missed_lines(run)
     return _render_table(("what runs", "version", "missed", "figure", "measured", "target"), lines)
@@ -50,8 +44,10 @@ def render_missed_table(rows: Sequence[Row]) -> str:
 def render_passed_table(rows: Sequence[Row]) -> str:
     """Name the other benches and proofs, grouped by the version of their newest run."""
     names_by_version: dict[str, list[str]] = defaultdict(list)
-    for run in _list_newest_bench_runs(rows):
-        if _has_passed(run):
+    runs = _list_current_runs(rows)
+    failed_suites = {run.suite for run in runs if not _has_passed(run)}
+    for run in {run.suite: run for run in runs}.values():
+        if run.suite not in failed_suites and not run.counts:
             note = " (no target)" if run.figures and not _list_targeted_figures(run) else ""
             names_by_version[run.version].append(f"`{run.suite}`{note}")
     versions = sorted(names_by_version, key=_rank_version, reverse=True)
@@ -95,10 +91,11 @@ def replace_tables(page: str, rows: Sequence[Row]) -> str:
 
 
 def _group_judged_rows(rows: Iterable[Row]) -> list[list[Row]]:
-    """Group the runs by suite and model, and keep each group's newest version."""
+    """Group the runs by suite and model, and keep each group's newest version. The manual has its own suites."""
+    manual_text = _MANUAL_PAGE.read_text(encoding="utf-8")
     runs_by_key: dict[tuple[str, str], list[Row]] = defaultdict(list)
     for row in rows:
-        if row.counts and not row.counts.unjudged:
+        if row.counts and not row.counts.unjudged and f"`{row.suite}`" not in manual_text:
             runs_by_key[row.suite, row.model].append(row)
     keys = sorted(runs_by_key, key=lambda key: (_rank_suite(key[0]), key[1] != BUILT_IN, key[1]))
     groups = [runs_by_key[key] for key in keys]
@@ -133,10 +130,15 @@ def _format_outcomes(runs: Sequence[Row]) -> tuple[str, ...]:
     return str(counts.total), right, str(counts.partly), str(counts.wrong), str(counts.abstained)
 
 
-def _list_newest_bench_runs(rows: Sequence[Row]) -> list[Row]:
-    newest_row_by_suite = {row.suite: row for row in rows}
-    runs = [row for row in newest_row_by_suite.values() if not row.counts]
-    return sorted(runs, key=lambda run: _rank_suite(run.suite))
+def _list_current_runs(rows: Sequence[Row]) -> list[Row]:
+    """Return each entry's newest run, after its newest whole run: a run of one part must not hide a miss."""
+    runs = []
+    for suite in sorted({row.suite for row in rows}, key=_rank_suite):
+        *earlier_runs, newest_run = (row for row in rows if row.suite == suite)
+        if newest_run.arguments:
+            runs += [run for run in earlier_runs if not run.arguments][-1:]
+        runs.append(newest_run)
+    return runs
 
 
 def _rank_version(version: str) -> list[int]:
@@ -144,11 +146,20 @@ def _rank_version(version: str) -> list[int]:
 
 
 def _list_targeted_figures(run: Row) -> list[Measurement]:
-    return [figure for figure in run.figures if figure.target not in _NO_TARGET]
+    figures = [figure for figure in run.figures if figure.target not in _NO_TARGET]
+    return figures + [_measure_growth(timing) for timing in run.timings]
+
+
+def _measure_growth(timing: Timing) -> Measurement:
+    name = f"{timing.feature} ({timing.interface}, {timing.usual_input})"
+    if timing.growth is None:
+        return Measurement(name=name, value=1, unit="wrong answer", target="0", holds=False)
+    target = f"<= {GROWTH_OF_INPUT}"
+    return Measurement(name=name, value=timing.growth, unit="times", target=target, holds=timing.holds)
 
 
 def _has_passed(run: Row) -> bool:
-    return bool(run.passed) and all(figure.holds for figure in _list_targeted_figures(run))
+    return bool(run.passed or run.counts) and all(figure.holds for figure in _list_targeted_figures(run))
 
 
 def _build_missed_lines(run: Row) -> list[tuple[str, ...]]:

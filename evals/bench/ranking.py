@@ -1,22 +1,16 @@
-"""Real queries, how well a ranking finds their pages, and plain BM25 to stand beside ours."""
+"""Real queries, and how well a ranking finds their pages."""
 
 from __future__ import annotations
 
 import json
-import math
-import re
 import statistics
-from collections import Counter
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 
-from interlock.index.chunks import Chunk
 from interlock.index.search import Index
 
 Ranker = Callable[[str], Sequence[str]]
-FORMS = ("annotation", "name")
-_PLAIN = re.compile(r"\w+")
 
 
 @dataclass(frozen=True, slots=True)
@@ -55,15 +49,6 @@ def quality(rank: Ranker, queries: Sequence[Query]) -> Quality:
     )
 
 
-def plain_ranker(chunks: Sequence[Chunk], *, by_page: bool) -> Ranker:
-    """BM25 with k1 1.5, b 0.75 over lower-cased words, by whole page or by section."""
-    texts: dict[tuple[str, int], list[str]] = {}
-    for number, chunk in enumerate(chunks):
-        texts.setdefault((chunk.path, 0 if by_page else number), []).append(chunk.text)
-    bags = [Counter(_words("\n".join(parts))) for parts in texts.values()]
-    return _plain(bags, [path for path, _ in texts])
-
-
 def index_ranker(index: Index) -> Ranker:
     """Ours. A copy is as good as the page it copies, and directly follows it."""
 
@@ -84,29 +69,5 @@ def _recall(places: Sequence[int], k: int) -> float:
     return sum(0 < place <= k for place in places) / len(places)
 
 
-def _words(text: str) -> list[str]:
-    return _PLAIN.findall(text.lower())
-
-
 def _place(ranked: Sequence[str], gold: frozenset[str]) -> int:
     return next((n for n, path in enumerate(ranked, start=1) if path in gold), 0)
-
-
-def _plain(bags: Sequence[Counter[str]], paths: Sequence[str]) -> Ranker:
-    k1, b = 1.5, 0.75
-    lengths = [bag.total() for bag in bags]
-    mean = statistics.mean(lengths)
-    frequency = Counter(term for bag in bags for term in bag)
-    idf = {t: math.log(1 + (len(bags) - n + 0.5) / (n + 0.5)) for t, n in frequency.items()}
-
-    def score(bag: Counter[str], length: int, query: Sequence[str]) -> float:
-        norm = k1 * (1 - b + b * length / mean)
-        return sum(idf[t] * bag[t] * (k1 + 1) / (bag[t] + norm) for t in query if t in bag)
-
-    def rank(query: str) -> list[str]:
-        asked = _words(query)
-        scores = [score(bag, length, asked) for bag, length in zip(bags, lengths, strict=True)]
-        order = sorted(range(len(bags)), key=lambda n: -scores[n])
-        return list(dict.fromkeys(paths[n] for n in order[:400]))
-
-    return rank

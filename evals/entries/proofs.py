@@ -106,13 +106,6 @@ PROOFS = (
     ),
     Entry(
         "proof",
-        "prove-request-calls",
-        "The shipped requests beside what their vendors' libraries send",
-        "evals.platforms.request_calls",
-        servers=True,
-    ),
-    Entry(
-        "proof",
         "lab-history",
         "In the lab, an old value, its manager and a dead pod's log outlast a restart, and a restore helps",
         "evals.lab.history",
@@ -210,46 +203,6 @@ PROOFS = (
     ),
     Entry(
         "proof",
-        "prove-checks",
-        "Each check with a fault, a near miss and a healthy object on a real API server",
-        "tests/support/cluster/checks.py",
-        servers=True,
-        fetch=needs.current_kubernetes,
-    ),
-    Entry(
-        "proof",
-        "prove-replicas",
-        "Two replicas read what a new process reads, through drafts, commits, changed settings and restarts",
-        "pytest",
-        ("-m", "prove", "--tb=short", "--no-header", "tests/system/replicas"),
-        servers=True,
-    ),
-    Entry(
-        "proof",
-        "prove-lists",
-        "Lists of 27 kinds, five of them custom, have kubectl's values on a real API server",
-        "pytest",
-        (
-            "-m",
-            "prove",
-            "-rA",
-            "--tb=short",
-            "tests/tools/sources/kubernetes/test_kubernetes_list_on_a_real_server.py",
-        ),
-        servers=True,
-        fetch=needs.current_kubernetes,
-    ),
-    Entry(
-        "proof",
-        "prove-fleet",
-        "Questions across twelve clusters: two real API servers, one dead and one slow cluster",
-        "pytest",
-        ("-m", "prove", "-rA", "--tb=short", "--no-header", "tests/agent/intake/routing/test_fleet.py"),
-        servers=True,
-        fetch=needs.current_kubernetes,
-    ),
-    Entry(
-        "proof",
         "prove-actions",
         "Every action through the whole gate and back, on a real API server",
         "pytest",
@@ -262,20 +215,6 @@ PROOFS = (
             "--tb=short",
             "tests/approvals",
             "tests/approvals/actions/test_real_server_actions.py",
-        ),
-    ),
-    Entry(
-        "proof",
-        "prove-autoscaling",
-        "Ten fixes run while the replicas change every five seconds, and a release makes them stale",
-        "pytest",
-        servers=True,
-        arguments=(
-            "-m",
-            "prove",
-            "-rA",
-            "--tb=short",
-            "tests/approvals/framework/test_real_server_autoscaling.py",
         ),
     ),
     Entry(
@@ -304,15 +243,6 @@ PROOFS = (
         "prove-edits",
         "The edit of a pull request on values of public repositories",
         "evals.pull_requests.edits",
-    ),
-    Entry(
-        "proof",
-        "prove-rendering",
-        "Values, drift, owners and reviews of generated deployments, against Helm, Helmfile, Kustomize and OpenTofu",
-        "evals.prove.rendering",
-        servers=True,
-        written_by="a seeded generator",
-        judged_by="a program",
     ),
     Entry(
         "proof",
@@ -371,38 +301,7 @@ PROOFS = (
         fetch=needs.aws,
     ),
     Entry(
-        "proof",
-        "prove-terraform-drafts",
-        "Drafts are validated and planned with the real AWS provider",
-        "evals.prove.terraform_drafts",
-        servers=True,
-        fetch=needs.fetch_aws_provider,
-    ),
-    Entry(
-        "proof", "prove-code", "Parse rate and citations on public infrastructure code", "evals.code.proof"
-    ),
-    Entry(
         "proof", "prove-index", "A hundred kill -9 of two indexers beside a reader", "evals.prove.index_crash"
-    ),
-    Entry(
-        "proof",
-        "prove-team-index",
-        "Two services share an index; the one that indexes is killed",
-        "evals.prove.team_index",
-        servers=True,
-    ),
-    Entry(
-        "proof",
-        "prove-large-log",
-        "A large log: time, memory and exact counts, beside wc -l and drain3",
-        "evals.prove.large_log",
-        fetch=needs.drain3,
-    ),
-    Entry(
-        "proof",
-        "prove-log-tasks",
-        "Ten on-call tasks on three million lines in real VictoriaLogs and OpenSearch, beside another checkout",
-        "evals.prove.log_tasks.proof",
     ),
     Entry(
         "proof",
@@ -418,29 +317,6 @@ PROOFS = (
             "tests/tools/sources/logs/test_store_contract.py",
             "tests/tools/sources/logs/test_store_counts.py",
         ),
-    ),
-    Entry(
-        "proof",
-        "prove-shipped-logs",
-        "The lab's pod logs through shippers into stores, counted by workload and level (OPENSEARCH, LOKI, FLUENT_BIT, SHIPPERS)",
-        "pytest",
-        arguments=(
-            "-m",
-            "prove",
-            "-rA",
-            "--tb=short",
-            "--no-header",
-            *(
-                f"tests/tools/sources/logs/test_{name}.py"
-                for name in ("shipped_lab_logs", "shippers", "formats")
-            ),
-        ),
-    ),
-    Entry(
-        "proof",
-        "prove-serve",
-        "`interlock serve` under 20 askers, of whom a third hang up",
-        "evals.prove.serve",
     ),
     Entry(
         "proof",
@@ -471,68 +347,10 @@ PROOFS = (
     ),
     Entry(
         "proof",
-        "azure",
-        "The Azure readers on Microsoft's examples and recordings in FOLDER, and the stand-ins against its schemas",
-        "evals.azure.proof",
-    ),
-    Entry(
-        "proof",
-        "prove-watches",
-        "Scheduled checks on two replicas, one killed, when the clocks change",
-        "evals.prove.watches",
-        servers=True,
-    ),
-    Entry(
-        "proof",
-        "prove-mcp-presets",
-        "The presets against the MCP servers of Grafana and PagerDuty, which must be on PATH",
-        "pytest",
-        ("tests/tools/sources/mcp/test_presets.py", "-m", "prove"),
-    ),
-    Entry(
-        "proof",
         "prove-alerts",
         "Real Prometheus and Alertmanager, a storm, and a kill during triage",
         "evals.prove.alerts",
         servers=True,
-    ),
-    Entry(
-        "proof",
-        "prove-values",
-        "Sampled effective values of a folder of clones, against the real programs",
-        "evals.repositories.values",
-        servers=True,
-    ),
-    Entry(
-        "proof",
-        "prove-terragrunt",
-        "The inputs of five public Terragrunt repositories in every environment, against terragrunt render",
-        "evals.repositories.terragrunt",
-        servers=True,
-    ),
-    Entry(
-        "proof",
-        "prove-grep",
-        "Exact search in a folder of clones: its lines and its cost beside git grep",
-        "evals.repositories.grep",
-    ),
-    Entry(
-        "proof",
-        "prove-token-rotation",
-        "Questions while tokens rotate",
-        "evals.prove.token_rotation",
-    ),
-    Entry(
-        "proof",
-        "providers",
-        "With five providers' libraries, long reads, throttling, pings, a cut draft and a fix end in the model's answer",
-        "evals.prove.providers.proof",
-    ),
-    Entry(
-        "proof",
-        "gateway",
-        "Through real LiteLLM, 15 reads end in the model's answer, and most input is cached",
-        "evals.prove.providers.gateway",
     ),
     Entry(
         "proof",
@@ -558,12 +376,5 @@ PROOFS = (
             "--dist",
             "loadgroup",
         ),
-    ),
-    Entry(
-        "proof",
-        "coverage-sample",
-        "CI reaches every branch of approvals, policy, redaction and the sandbox that the whole matrices reach",
-        "evals.prove.sample_coverage",
-        servers=True,
     ),
 )

@@ -25,10 +25,4 @@ TOOLS = (
         "tests/support/browser/pictures.py",
         servers=True,
     ),
-    Entry(
-        "tool",
-        "first-messages",
-        "Prints what Slack shows first of every recorded incident",
-        "evals.slack.first_messages",
-    ),
 )

@@ -18,7 +18,7 @@ import click
 from evals.bench.report import report
 from evals.install.lab import at_most
 from evals.lab.programs import this_interlock
-from evals.repositories.clones import add_folders_argument, find_clones
+from evals.reviews.clones import add_folders_argument, find_clones
 from evals.reviews.routes import Routes, list_result_lines
 from interlock.tools.iac.drafts.review.report import ChangeReview
 

@@ -66,8 +66,8 @@ def test_a_proof_that_misses_a_target_ends_with_1(tmp_path):
 
 
 def test_help_and_bad_usage_write_no_row(tmp_path: Path) -> None:
-    assert "--runs" in evals(tmp_path, "run", "bench-terraform", "--help").output
-    assert evals(tmp_path, "run", "bench-hidden-values").exit_code == 2
+    assert "--only" in evals(tmp_path, "run", "bench", "--help").output
+    assert evals(tmp_path, "run", "prove-reviews").exit_code == 2
     assert not read_rows(tmp_path / "evals" / "results")
 
 

@@ -1,4 +1,4 @@
-"""Delivers the storm of `bench-storm`, and times each incident from its first alert to its posts in Slack."""
+"""Delivers the storm, and times each incident from its first alert to its posts in Slack."""
 
 from __future__ import annotations
 
@@ -18,8 +18,8 @@ from evals.bench.outage.client import Response, send_request, start_thread
 from evals.bench.outage.figures import build_figure
 from evals.bench.outage.rig import Rig
 from evals.bench.outage.scripts import ANSWER_MARK
+from evals.bench.outage.storm import build_deliveries
 from evals.bench.report import Figure
-from evals.bench.storm import build_deliveries
 
 CAUSES = ("checkout", OTHER_WORKLOAD[1])
 _DELIVERY_ATTEMPTS = 3

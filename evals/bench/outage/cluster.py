@@ -1,13 +1,15 @@
 """The changing stand-in for a large cluster, with the storm's faults and enough of PATCH to scale a Deployment.
 
-`large_service.run_stand_in` starts it. The mode `troubles` breaks ten more workloads.
+The mode `troubles` breaks ten more workloads.
 """
 
 from __future__ import annotations
 
 import json
+import subprocess  # noqa: TID251 - the stand-in must not count as the bench's CPU
 import sys
-from contextlib import suppress
+from collections.abc import Iterator
+from contextlib import contextmanager, suppress
 from functools import partial
 from typing import Any, ClassVar
 
@@ -16,6 +18,7 @@ from evals.bench.outage.scripts import TROUBLES, Trouble
 from evals.generated_cluster.api import answer_read
 from evals.generated_cluster.objects import Cluster
 from evals.generated_cluster.server import ClusterServer
+from evals.places import ROOT
 from interlock.core.formats.mappings import merge_mappings
 
 READ_DELAY_MS = 20
@@ -66,6 +69,17 @@ class _PatchingHandler(ChangingHandler):
             status = dict.fromkeys(_REPLICA_COUNTS, document["spec"]["replicas"])
             self.patched_by_path[path] = json.dumps(merge_mappings(document, {"status": status}))
         self.send_text(200, json.dumps(document))
+
+
+@contextmanager
+def run_stand_in(pod_count: int, mode: str = "") -> Iterator[str]:
+    """Start the cluster in a process of its own, and yield its URL."""
+    command = [sys.executable, "-m", __name__, str(pod_count), mode]
+    with subprocess.Popen(command, stdout=subprocess.PIPE, cwd=ROOT) as stand_in:
+        try:
+            yield f"http://127.0.0.1:{int(stand_in.stdout.readline() if stand_in.stdout else b'')}"
+        finally:
+            stand_in.kill()
 
 
 def main(pod_count: str, mode: str = "") -> None:

@@ -14,12 +14,12 @@ from typing import Any
 
 import click
 
+from evals.bench.homes import export_commit
 from evals.bench.outage import checks, faults, load, slack_outage
 from evals.bench.outage.alerts import CAUSES
 from evals.bench.outage.chat import ALERT_CHANNEL
 from evals.bench.outage.figures import build_figure
 from evals.bench.outage.rig import Options, Rig, open_rig
-from evals.bench.question_cost import export_commit
 from evals.bench.report import Figure, report
 from evals.commits import commit_of_checkout
 from evals.result import current_result

@@ -18,13 +18,13 @@ from typing import Any
 import click
 import psycopg
 
-from evals.bench.large_service import run_stand_in
+from evals.bench.homes import prepare_home
 from evals.bench.outage.chat import Chat, SlackQuestion
 from evals.bench.outage.client import send_request, wait_until
+from evals.bench.outage.cluster import run_stand_in
 from evals.bench.outage.model import PacedModel
 from evals.bench.outage.service import Service
 from evals.bench.outage.settings import build_approvals_settings, build_replica_settings
-from evals.bench.question_cost import prepare_home
 from evals.places import ROOT
 from interlock.core.formats.mappings import merge_mappings
 from tests.fakes.identity_provider import Provider
@@ -90,7 +90,7 @@ class Rig:
         self.store_url: str = replace(self.database, port=port).url()
         click.echo(f"starting {options.checkout} on {self.database_url}")
         mode = "troubles" if options.has_troubles else ""
-        self.cluster_url = stack.enter_context(run_stand_in(options.pods, mode, "evals.bench.outage.cluster"))
+        self.cluster_url = stack.enter_context(run_stand_in(options.pods, mode))
         self.model = stack.enter_context(PacedModel(options.pace))
         stack.enter_context(serve_in_thread(self.model))
         self.identity_provider = stack.enter_context(Provider())

@@ -9,9 +9,9 @@ from pathlib import Path
 
 import click
 
+from evals.bench.homes import START_PROGRAM
 from evals.bench.outage.client import send_request
 from evals.bench.outage.processes import list_family, signal_processes, sum_cpu_seconds, sum_private_mib
-from evals.bench.question_cost import START_PROGRAM
 from evals.prove.alerting import free_port
 
 

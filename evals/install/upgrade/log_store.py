@@ -11,11 +11,11 @@ from pathlib import Path
 from urllib.parse import urlsplit
 
 from evals.install.lab import NODE_IP, Lab
+from evals.install.upgrade.company_logs import Company
+from evals.install.upgrade.log_shipping import INDEX, load_opensearch
 from evals.lab.cluster import report
 from evals.lab.programs import run
 from evals.places import ROOT
-from evals.prove.log_tasks.company import Company
-from evals.prove.log_tasks.shipping import INDEX, load_opensearch
 from tests.fakes.openai_server import Json
 from tests.tools.sources.logs.real_servers import opensearch
 

@@ -1,7 +1,7 @@
 """Fixes run on a real API server while an autoscaler writes `/scale`, and a new release voids only some.
 
 Interlock reads and writes as one account with the shipped roles. A thread stands in for the autoscaler's
-controller, which would need metrics. `python -m evals run prove-autoscaling` runs ten fixes.
+controller, which would need metrics. `python -m evals run prove-actions` runs ten fixes.
 """
 
 from __future__ import annotations

@@ -8,13 +8,14 @@ from typing import Any
 import pytest
 import yaml
 
-from evals.bench import folds, unrelated
+from evals.bench import unrelated
 from evals.corpus import build_keyword_index, load_folder_corpus
+from evals.places import ROOT
 from interlock.index.search import Index
 
 Pages = Any
 
-ASKED: dict[str, str] = yaml.safe_load(folds.OWN.read_text("utf-8"))
+ASKED: dict[str, str] = yaml.safe_load((ROOT / "evals/bench/own_questions.yaml").read_text("utf-8"))
 
 
 @pytest.fixture(scope="module")

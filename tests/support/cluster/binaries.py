@@ -61,13 +61,13 @@ def find_programs(environ: Mapping[str, str], shared: Path) -> Programs:
 
 
 def current_programs(environ: Mapping[str, str]) -> Programs:
-    """The programs of a present-day Kubernetes, which `python -m evals run prove-checks` installs from conda-forge, or `NotHere`."""
+    """The programs of a present-day Kubernetes, which `python -m evals run prove-actions` installs from conda-forge, or `NotHere`."""
     etcd = shutil.which("etcd")
     if etcd is None:
         raise NotHere("not run: no etcd on PATH (Debian: etcd-server)", must_be_here=False)
     folder = cache_folder(environ).parents[1] / "kubernetes" / "bin"
     if not _complete(folder):
-        why = f"not run: no kube-apiserver in {folder}; `python -m evals run prove-checks` installs it with micromamba"
+        why = f"not run: no kube-apiserver in {folder}; `python -m evals run prove-actions` installs it with micromamba"
         raise NotHere(why, must_be_here=False)
     return Programs(Path(etcd), *(folder / name for name in PROGRAMS), is_current=True)
 

@@ -5,8 +5,9 @@ import sys
 
 import pytest
 
-from evals.bench.question_cost import QUESTIONS, prepare_home, serve_team_systems
+from evals.bench.homes import prepare_home
 from evals.places import ROOT
+from tests.support.team_systems import QUESTIONS, serve_team_systems
 
 ASK_AND_LIST_MODULES = """
 import atexit, sys

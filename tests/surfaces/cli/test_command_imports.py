@@ -9,14 +9,22 @@ import pytest
 from alembic.command import downgrade
 from alembic.config import Config
 
-from evals.bench.commands import ARGUMENTS_BY_COMMAND
-from evals.bench.question_cost import prepare_home, serve_team_systems
+from evals.bench.homes import prepare_home
 from evals.places import ROOT
 from interlock.core.store import MIGRATIONS_DIR, open_default_sqlite_store
 from interlock.core.store.tables import HEAD_REVISION
+from tests.support.team_systems import serve_team_systems
 
 pytestmark = pytest.mark.system
 
+ARGUMENTS_BY_COMMAND = {
+    "logs": ["logs", "checkout-api", "--replay", "demo"],
+    "search": ["search", "pod crash looping"],
+    "values": ["values", "replicas"],
+    "review": ["review", "--demo"],
+    "proposals": ["proposals"],
+    "demo": ["ask", "--demo", "why are all payments in wisteria declined?"],
+}
 RUN_AND_LIST_MODULES = """
 import atexit, pathlib, sys
 from interlock.surfaces.cli import main

@@ -1,4 +1,4 @@
-"""The proof of evals/prove/serve in short: a few seconds of askers who hang up."""
+"""A few seconds of askers who hang up."""
 
 from __future__ import annotations
 
@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from evals.prove.serve import PLACES, prove
+from tests.support.abandoned_service import PLACES, prove
 
 
 @pytest.mark.system

@@ -1,4 +1,4 @@
-"""What a phone shows first of every recorded incident (evals/slack/first_messages.py prints them)."""
+"""What a phone shows first of every recorded incident."""
 
 from __future__ import annotations
 
@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from evals.slack.first_messages import SHIPPED, first_message_of
+from tests.support.first_messages import SHIPPED, first_message_of
 
 pytestmark = pytest.mark.system
 

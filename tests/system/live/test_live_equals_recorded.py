@@ -31,7 +31,7 @@ EVIDENCE_ID = re.compile(r"\bev_[0-9a-f]{16}\b")
 
 def test_every_tool_that_reads_a_cluster_is_compared() -> None:
     left_out = {name for name, tool in load_all_tools().items() if set(tool.systems) <= set(NO_CLUSTER)}
-    left_out |= set(FLEET_TOOLS)  # they need several clusters: `python -m evals run prove-fleet`
+    left_out |= set(FLEET_TOOLS)  # they need several clusters
     assert set(load_all_tools()) - left_out == set(ARGUMENTS)
 
 

@@ -13,9 +13,9 @@ from typing import Any
 
 from evals.bench.features.site import Site, WrongAnswerError
 from evals.bench.features.sites.history import copy_records, extend_audit_log
-from evals.bench.large_service import run_stand_in
 from evals.bench.outage.chat import Chat
 from evals.bench.outage.client import send_request, wait_until
+from evals.bench.outage.cluster import run_stand_in
 from evals.bench.outage.model import PacedModel
 from evals.bench.outage.scripts import CLUSTER, build_scale_request
 from evals.bench.outage.service import Service
@@ -35,7 +35,7 @@ class Team(Site):
 
     def __init__(self, folder: Path, stack: ExitStack, pod_count: int, postgres_url: str = "") -> None:
         super().__init__(folder, stack)
-        self.cluster_url = stack.enter_context(run_stand_in(pod_count, "", "evals.bench.outage.cluster"))
+        self.cluster_url = stack.enter_context(run_stand_in(pod_count))
         send_request(f"{self.cluster_url}/_delay?ms=0")
         self.model = stack.enter_context(PacedModel(pace=0))
         stack.enter_context(serve_in_thread(self.model))

@@ -1,6 +1,6 @@
 """Questions across twelve clusters, of which one is dead and one is slow. checkout is broken in prod-us.
 
-`python -m evals run prove-fleet` runs the same tests with real API servers as prod-us and staging.
+`pytest -m prove` runs the same tests with real API servers as prod-us and staging.
 """
 
 import socket

@@ -1,6 +1,6 @@
 """Examples of checks that need a whole incident: what is wrong, what looks alike and is not, and one cluster that is well.
 
-The tests serve them from a replay, and `python -m evals run prove-checks` from a real API server, which refuses an invalid object.
+The tests serve them from a replay.
 """
 
 from __future__ import annotations

@@ -1,6 +1,6 @@
 """Examples of what the checks of objects look at: what is wrong, what looks alike and is not, what is well.
 
-The tests serve them from a replay, and `python -m evals run prove-checks` from a real API server, which refuses an invalid object.
+The tests serve them from a replay.
 """
 
 from __future__ import annotations

@@ -128,7 +128,6 @@ def test_a_restart_minutes_ago_is_not_recovered_yet(diagnose: Any, tmp_path: Pat
 def test_one_broken_workload_is_found_among_thousands_of_pods(
     pods: int, diagnose: Any, tmp_path: Path
 ) -> None:
-    """`bench-large-cluster` measures its cost."""
     d = two_nodes()
     for n in range(pods // 20):
         name = f"app-{n:04d}"

@@ -1,4 +1,4 @@
-"""The evaluator and its tools agree with the real programs. `prove-rendering` runs many more cases."""
+"""The evaluator and its tools agree with the real programs."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Lists have the values of the real kubectl. `python -m evals run prove-lists` runs this."""
+"""Lists have the values of the real kubectl. `pytest -m prove` runs this."""
 
 import re
 from contextlib import closing

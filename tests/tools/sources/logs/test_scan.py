@@ -8,12 +8,12 @@ from pathlib import Path
 
 import pytest
 
-from evals.prove.large_log import write_log
 from interlock.tools.sources.logs.backend import LogLine, LogQuery
 from interlock.tools.sources.logs.formats import parse_log_file_line
 from interlock.tools.sources.logs.jsonl import LineCollector, iter_numbered_lines
 from interlock.tools.sources.logs.kinds.files import open_store
 from interlock.tools.sources.logs.settings import LogSourceSettings
+from tests.support.mixed_log import write_log
 from tests.tools.sources.logs.conftest import minutes_ago
 
 

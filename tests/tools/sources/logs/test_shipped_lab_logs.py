@@ -1,4 +1,4 @@
-"""Shipped logs give the same counts by workload and level as the pods' own, without `names`: `python -m evals run prove-shipped-logs`."""
+"""Shipped logs give the same counts by workload and level as the pods' own, without `names`. `pytest -m prove` runs this."""
 
 from __future__ import annotations
 

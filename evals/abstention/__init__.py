@@ -1,1 +1,0 @@
-"""Questions that no runbook of the benchmark answers: does search say so?"""

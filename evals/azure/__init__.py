@@ -1,1 +1,0 @@
-"""Checks the Azure sources and their stand-ins against what Microsoft publishes."""

@@ -1,1 +1,0 @@
-"""The proof that public infrastructure code parses, and that its citations hold."""

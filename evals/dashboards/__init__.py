@@ -1,1 +1,0 @@
-"""Runs the panels of public Grafana dashboards."""

@@ -1,1 +1,0 @@
-"""On-call tasks on a day of logs in real log stores."""

@@ -1,1 +1,0 @@
-"""Five providers' client libraries against a stand-in that bills, throttles, pauses and cuts."""

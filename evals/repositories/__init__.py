@@ -1,1 +1,0 @@
-"""Measurements on a folder of real clones, which stays outside the project."""
