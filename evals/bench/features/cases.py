@@ -165,8 +165,8 @@ _HISTORY_CASES = (
     ),
     Case(
         "SQL over incidents",
-        [run_command("sql --csv 'SELECT count(*) FROM incidents'")],
-        r"\b$size\b",
+        [run_command("sql --csv 'SELECT count(*) FROM incidents WHERE ts > now() - INTERVAL 20 DAY'")],
+        r"\b$recent_count\b",
         run_peer("its SQL", "$query 'SELECT * FROM incident'"),
     ),
     Case(
@@ -185,7 +185,7 @@ INPUTS = (
     Input(team.open_cluster, 500, "pods", _CLUSTER_CASES),
     Input(files.open_log, 20_000, "log lines", _LOG_CASES),
     Input(files.open_cost_export, 5_000, "rows", _COST_CASES),
-    Input(files.open_runbooks, 100, "pages", _RUNBOOK_CASES),
+    Input(files.open_runbooks, 50, "pages", _RUNBOOK_CASES),
     Input(repositories.open_terraform, 10, "modules", _TERRAFORM_CASES),
     Input(repositories.open_charts, 20, "charts", _CHART_CASES),
     Input(files.open_plan, 300, "resources", _PLAN_CASES),

@@ -101,7 +101,7 @@ def _time_answer(site: Site, case: Case, step: Step[Any]) -> float | None:
     try:
         return _time_calls(site, step, case.answer, repeats=step.is_warm)
     except WrongAnswerError as error:
-        click.echo(f"{case.feature}, {step.name}: {str(error)[:1500]}", err=True)
+        click.echo(f"{case.feature}, {step.name}: {error}", err=True)
         return None
 
 
@@ -119,5 +119,5 @@ def _time_call(site: Site, step: Step[Any], answer: str) -> float:
     sample = step.take_sample(site)
     pattern = fill_facts(answer, site)
     if not re.search(pattern, sample.output):
-        raise WrongAnswerError(f"the answer lacks {pattern!r}: {sample.output}")
+        raise WrongAnswerError(f"the answer lacks {pattern!r}, and ends: {sample.output[-1000:]}")
     return sample.cpu_seconds

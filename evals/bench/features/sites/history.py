@@ -20,7 +20,7 @@ _UNIQUE_COLUMNS = ("digest", "fingerprint", "key")
 
 
 def copy_records(database_url: str, incident_id: str, change_id: str, incident_count: int) -> None:
-    """Spread the copies over the days for which incidents are kept. The changes are twice as many."""
+    """Spread the copies evenly over 80 days. The changes are twice as many."""
     incident_ids = [f"inc_{number:08x}" for number in range(1, incident_count)]
     change_ids = [f"chg-{number:012x}" for number in range(1, 2 * incident_count)]
     with create_engine(database_url, poolclass=NullPool).begin() as connection:
@@ -36,9 +36,11 @@ def copy_records(database_url: str, incident_id: str, change_id: str, incident_c
 
 
 def extend_audit_log(database_url: str, record_count: int) -> None:
-    """Append tool calls with their outcomes."""
+    """Append tool calls with their outcomes. The running service appends too, so it has to wait."""
     audit = tables.audit
     with create_engine(database_url, poolclass=NullPool).begin() as connection:
+        is_sqlite = connection.dialect.name == "sqlite"
+        connection.exec_driver_sql("BEGIN IMMEDIATE" if is_sqlite else "LOCK TABLE audit")
         last_record = connection.execute(select(audit).order_by(audit.c.seq.desc()).limit(1)).one()
         previous_hash = last_record.hash
         rows = []

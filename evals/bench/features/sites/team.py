@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import math
 import secrets
 import tempfile
 import time
@@ -136,6 +137,7 @@ class Team(Site):
                 },
                 "oidc": {"issuer": self._identity_provider.issuer, "audience": "interlock"},
             },
+            "audit": {"show_questions": True},
             "mcp": {"stateless": True, "scopes": {}},
             "policy": {"access": {"approve": ["sre"], "operate": ["sre"]}},
             "approvals": {
@@ -183,10 +185,14 @@ def open_postgres_history(folder: Path, stack: ExitStack, incident_count: int) -
 
 
 def _add_history(team: Team, database_url: str, incident_count: int) -> None:
-    """Each incident comes with two changes and a hundred audit records."""
+    """Each incident comes with two changes and a hundred audit records. A quarter of the incidents are recent."""
     incident_id = team.open_incident()
     change = team.approve_change(team.request_change())
     team.wait_for_idle_service()
     copy_records(database_url, incident_id, change["id"], incident_count)
     extend_audit_log(database_url, 100 * incident_count)
-    team.facts |= {"incident": incident_id, "change": change["id"], "incident_count": incident_count}
+    team.facts |= {
+        "incident": incident_id,
+        "change": change["id"],
+        "recent_count": math.ceil((incident_count - 1) / 4),
+    }
