@@ -83,10 +83,10 @@ _RUNBOOK_CASES = (
     ),
 )
 
-_VALIDATE_ROOT = run_peer("terraform get", "terraform -chdir=live/prod get")
+_LOAD_MODULES = run_peer("terraform get", "terraform -chdir=live/prod get")
 _TERRAFORM_EDIT = {"path": "modules/service1/main.tf", "old": "= 14", "new": "= 2$call"}
 _TERRAFORM_CASES = (
-    Case("review Terraform", [run_command("review HEAD")], "from 14 to 3", _VALIDATE_ROOT),
+    Case("review Terraform", [run_command("review HEAD")], "from 14 to 3", _LOAD_MODULES),
     Case(
         "Terraform values",
         [
@@ -94,13 +94,13 @@ _TERRAFORM_CASES = (
             call_tool("iac_values", setting="allocated_storage", where="service0"),
         ],
         r"\b30\b",
-        _VALIDATE_ROOT,
+        _LOAD_MODULES,
     ),
     Case(
         "draft Terraform",
         [call_tool("iac_draft", title="Keep backups longer", edits=[_TERRAFORM_EDIT])],
         "period: 14 → 2$call",
-        _VALIDATE_ROOT,
+        _LOAD_MODULES,
     ),
 )
 

@@ -26,6 +26,7 @@ def fetch_path(path: str) -> Step[Team]:
 
 def _time_approval(team: Team) -> Sample:
     change = team.request_change()
+    team.wait_for_idle_service()  # the verification of an earlier change must not count
     read_stopwatch = team.start_stopwatch(team.service.process.pid)
     state = team.approve_change(change)["state"]
     return Sample(read_stopwatch(), state)

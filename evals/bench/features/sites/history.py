@@ -20,7 +20,7 @@ _UNIQUE_COLUMNS = ("digest", "fingerprint", "key")
 
 
 def copy_records(database_url: str, incident_id: str, change_id: str, incident_count: int) -> None:
-    """Spread the copies evenly over 80 days. The changes are twice as many."""
+    """Spread the copies evenly over 80 days. The incidents are resolved, and the changes twice as many."""
     incident_ids = [f"inc_{number:08x}" for number in range(1, incident_count)]
     change_ids = [f"chg-{number:012x}" for number in range(1, 2 * incident_count)]
     with create_engine(database_url, poolclass=NullPool).begin() as connection:
@@ -33,6 +33,7 @@ def copy_records(database_url: str, incident_id: str, change_id: str, incident_c
             _copy_rows(connection, column, incident_id, incident_ids)
         for column in (tables.change.c.id, tables.change_event.c.change, tables.decision.c.change):
             _copy_rows(connection, column, change_id, change_ids)
+        _resolve_other_incidents(connection, incident_id)
 
 
 def extend_audit_log(database_url: str, record_count: int) -> None:
@@ -51,6 +52,14 @@ def extend_audit_log(database_url: str, record_count: int) -> None:
             row["hash"] = previous_hash = link(previous_hash, row["body"])
             rows.append(row)
         connection.execute(audit.insert(), rows)
+
+
+def _resolve_other_incidents(connection: Connection, incident_id: str) -> None:
+    incident, alert = tables.incident, tables.incident_alert
+    other_incidents = incident.update().where(incident.c.id != incident_id)
+    connection.execute(other_incidents.values(state="resolved", resolved_at=incident.c.joined_at))
+    other_alerts = alert.update().where(alert.c.incident != incident_id)
+    connection.execute(other_alerts.values(status="resolved", ends_at=alert.c.joined_at))
 
 
 def _build_audit_body(number: int, digest: str) -> tuple[str, dict[str, JsonValue]]:
