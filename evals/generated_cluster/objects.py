@@ -321,16 +321,6 @@ class Cluster(ObjectStore):
         )
 
 
-def build_fleet_cluster(name: str) -> Cluster:
-    """Checkout is broken in prod-us, is a version ahead in staging, and does not run in ml-* and tools."""
-    return Cluster(
-        100,
-        has_checkout=not name.startswith(("ml-", "tools")),
-        is_broken=name == "prod-us",
-        version="2.12.0" if name == "staging" else "2.11.0",
-    )
-
-
 def _format_namespace(number: int) -> str:
     row, domain_index = divmod(number, len(_DOMAINS))
     generation, area_index = divmod(row, len(_AREAS))

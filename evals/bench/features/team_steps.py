@@ -33,6 +33,7 @@ def _time_approval(team: Team) -> Sample:
 
 
 def _time_request(team: Team) -> Sample:
+    team.wait_for_idle_service()
     read_stopwatch = team.start_stopwatch(team.service.process.pid)
     state = team.request_change()["state"]
     return Sample(read_stopwatch(), state)
