@@ -35,7 +35,7 @@ from interlock.tools.iac.drafts.preview.secret_fields import find_secret_fields
 from interlock.tools.iac.drafts.preview.submodules import FetchedSubmodules
 from interlock.tools.iac.drafts.preview.targets import TERRAFORM_DEPLOYERS, ChangedTree, TargetPair
 from interlock.tools.iac.drafts.preview.terraform import TerraformChecker
-from interlock.tools.iac.drafts.preview.terraform_pruning import complete_unit, is_pruned, prune_pair
+from interlock.tools.iac.drafts.preview.terraform_pruning import complete_unit, is_pruned, prune_pairs
 from interlock.tools.iac.drafts.preview.terraform_releases import list_release_pairs
 from interlock.tools.iac.drafts.preview.units import (
     LATE_NOTE,
@@ -122,9 +122,7 @@ class TreeComparison:
             if file.path.endswith((".tf", ".tofu", ".hcl"))
         }
         self._target_units: list[UnitComparison] = []
-        pairs = list(self._tree.pairs)
-        if is_review:
-            pairs = [prune_pair(self._tree, pair) if self._has_time() else pair for pair in pairs]
+        pairs = list(prune_pairs(self._tree, self._tree.pairs) if is_review else self._tree.pairs)
         finder = DeployedPairFinder(self._tree, self._deadline)
         batch_end = 1  # the first pair redacts and fetches what the others share
         for number, pair in enumerate(pairs, 1):

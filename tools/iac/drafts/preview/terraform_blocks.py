@@ -165,6 +165,22 @@ def map_blocks(evaluation: Evaluation) -> dict[str, Block]:
     }
 
 
+def is_named(address: str, names: Iterable[str]) -> bool:
+    """Return whether one of the names is the address or its module."""
+    return any(f".{name}{suffix}" in f".{address}." for name in names for suffix in ".[")
+
+
+def follow_moves(address: str, moves: Sequence[tuple[str, str]]) -> list[str]:
+    """Return each address to which `moved` blocks take the resource, also through one another."""
+    addresses = [address]
+    unused_moves = list(moves)
+    for current_address in addresses:  # the list grows while it is read
+        matching_moves = [move for move in unused_moves if is_named(current_address, [move[0]])]
+        unused_moves = [move for move in unused_moves if move not in matching_moves]
+        addresses.extend(current_address.replace(source, target, 1) for source, target in matching_moves)
+    return addresses[1:]
+
+
 def name_argument(key: str) -> str:
     return re.split(r"[.\[]", key)[0]
 

@@ -8,37 +8,60 @@ Guarantee: the findings are those of the whole root, unless the evaluation of a 
 from __future__ import annotations
 
 import re
-from collections.abc import Collection, Iterator, Sequence
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
-from itertools import pairwise
 from posixpath import basename
 
 from interlock.core.drafts.preview import Difference
 from interlock.core.errors import BadInput
 from interlock.tools.iac.drafts.preview.secret_fields import can_define_secret
 from interlock.tools.iac.drafts.preview.targets import ChangedTree, TargetPair
+from interlock.tools.iac.drafts.preview.terraform_blocks import follow_moves, is_named, strip_keys
 from interlock.tools.iac.drafts.preview.terraform_identities import group_by_identity
 from interlock.tools.iac.drafts.preview.units import UnitComparison, compare_unit
-from interlock.tools.iac.rendering.terraform.reach import (
-    ModuleGraph,
-    Name,
-    list_references,
-    list_unreached_calls,
-)
+from interlock.tools.iac.rendering.terraform.reach import ModuleGraph, Name, map_unreached_calls
 from interlock.tools.iac.rendering.terraform.roots import TerraformRoot
 
+_SkippedCalls = Mapping[str, tuple[str, ...]]
 
-def prune_pair(tree: ChangedTree, pair: TargetPair, resource_types: Collection[str] = ()) -> TargetPair:
-    """Return the pair without its unreached calls. The resources of `resource_types` stay in every module."""
-    if not isinstance(pair.before, TerraformRoot) or not isinstance(pair.after, TerraformRoot):
-        return pair
-    if not pair.changed_paths <= pair.before.paths | pair.after.paths:
-        return pair  # the code does not say who reads such a file
+
+def prune_pairs(
+    tree: ChangedTree, pairs: Iterable[TargetPair], resource_types: Collection[str] = ()
+) -> Iterator[TargetPair]:
+    """Yield the pairs without their unreached calls. The resources of `resource_types` stay in every module."""
+    calls_by_edit: dict[object, _SkippedCalls] = {}
+    for pair in pairs:
+        if not isinstance(pair.before, TerraformRoot) or not isinstance(pair.after, TerraformRoot):
+            yield pair
+            continue
+        # A variable file that stays the same reaches nothing, so the environments of a root share a result.
+        edit = (
+            pair.before.folder,
+            pair.after.folder,
+            pair.changed_paths,
+            pair.before.paths ^ pair.after.paths,
+        )
+        if edit not in calls_by_edit:
+            calls_by_edit[edit] = _map_skipped_calls(
+                tree, pair.before, pair.after, pair.changed_paths, resource_types
+            )
+        yield _skip_calls(pair, calls_by_edit[edit])
+
+
+def _map_skipped_calls(
+    tree: ChangedTree,
+    before: TerraformRoot,
+    after: TerraformRoot,
+    paths: frozenset[str],
+    resource_types: Collection[str],
+) -> _SkippedCalls:
+    if not paths <= before.paths | after.paths:
+        return {}  # the code does not say who reads such a file
     try:
-        old_graph = ModuleGraph(tree.base.files, pair.before)
-        new_graph = ModuleGraph(tree.head.files, pair.after)
+        old_graph = ModuleGraph(tree.base.files, before)
+        new_graph = ModuleGraph(tree.head.files, after)
     except BadInput:  # the evaluation reports it
-        return pair
+        return {}
     edited_names = {
         name
         for name in old_graph.definitions.keys() | new_graph.definitions
@@ -46,12 +69,13 @@ def prune_pair(tree: ChangedTree, pair: TargetPair, resource_types: Collection[s
     }
     graphs = (old_graph, new_graph)
     starts = edited_names.union(*(_iter_code_readers(graph, tree) for graph in graphs))
-    anchors = [name for graph in graphs for name in _iter_anchors(graph, pair, edited_names, resource_types)]
-    return _skip_calls(pair, list_unreached_calls(graphs, starts, anchors))
+    starts.update(name for name in new_graph.definitions if name[1].partition(".")[0] in resource_types)
+    anchors = [name for graph in graphs for name in _iter_anchors(graph, paths, edited_names)]
+    return map_unreached_calls(graphs, starts, anchors)
 
 
 def widen_pair(pair: TargetPair) -> TargetPair:
-    return _skip_calls(pair, ())
+    return _skip_calls(pair, {})
 
 
 def widen_unit(unit: UnitComparison) -> UnitComparison:
@@ -67,17 +91,28 @@ def is_pruned(pair: TargetPair) -> bool:
 
 
 def complete_unit(tree: ChangedTree, unit: UnitComparison, code: Sequence[Difference]) -> UnitComparison:
-    """Compare again if the result needs skipped modules: a failure does, and so does a name that one may have taken."""
+    """Compare again if the result needs skipped modules: for a failure, a move, or a name that one may have taken."""
     old_groups = group_by_identity(unit.before)
     new_groups = group_by_identity(unit.after)
     if types := {identity[1] for identity in new_groups if new_groups[identity] != old_groups.get(identity)}:
-        unit = compare_unit(tree, prune_pair(tree, unit.pair, types), code)
-    if unit.before.is_complete and unit.after.is_complete:
+        unit = compare_unit(tree, next(prune_pairs(tree, [unit.pair], types)), code)
+    if unit.before.is_complete and unit.after.is_complete and not _has_move_across_skipped_call(unit):
         return unit
     return compare_unit(tree, widen_pair(unit.pair), code)
 
 
-def _skip_calls(pair: TargetPair, calls: tuple[str, ...]) -> TargetPair:
+def _has_move_across_skipped_call(unit: UnitComparison) -> bool:
+    """Return whether an added block may come from a skipped module, or a removed one may go there."""
+    old_subjects = {setting.subject for setting in unit.before.settings}
+    new_subjects = {setting.subject for setting in unit.after.settings}
+    ends = [end for subject in old_subjects - new_subjects for end in follow_moves(subject, unit.moves)]
+    for subject in new_subjects - old_subjects:
+        ends += (source for source, target in unit.moves if is_named(subject, [target]))
+    calls = unit.pair.target.skipped_calls if isinstance(unit.pair.target, TerraformRoot) else {}
+    return any(strip_keys(end).startswith(f"{call}.") for end in ends for call in calls)
+
+
+def _skip_calls(pair: TargetPair, calls: _SkippedCalls) -> TargetPair:
     if not isinstance(pair.before, TerraformRoot) or not isinstance(pair.after, TerraformRoot):
         return pair
     after = replace(pair.after, skipped_calls=calls)
@@ -96,24 +131,17 @@ def _iter_code_readers(graph: ModuleGraph, tree: ChangedTree) -> Iterator[Name]:
 
 
 def _iter_anchors(
-    graph: ModuleGraph, pair: TargetPair, edited_names: Collection[Name], resource_types: Collection[str]
+    graph: ModuleGraph, paths: Collection[str], edited_names: Collection[Name]
 ) -> Iterator[Name]:
-    """Yield what can be secret, what a `moved` block names, and the namesakes of edited code, whose difference names no module."""
-    addresses = set()
-    moved_blocks: set[str] = set()
-    for name, definitions in graph.definitions.items():
-        for definition in definitions:
-            if name in edited_names and definition.path in pair.changed_paths:
-                addresses.add(name[1])
-            if definition.block and definition.block.kind == "moved":
-                references = list_references(definition.text)
-                moved_blocks.update(".".join(block) for steps in references for block in pairwise(steps))
-    addresses = {address for address in addresses if address and not address.startswith("var.")}
+    """Yield what can be secret, and the namesakes of edited code, whose difference names no module."""
+    edited_addresses = {
+        name[1]
+        for name in edited_names
+        if any(definition.path in paths for definition in graph.definitions.get(name, ()))
+    }
+    edited_addresses = {address for address in edited_addresses if address and not address.startswith("var.")}
     for (calls, address), definitions in graph.definitions.items():
-        if (
-            address in addresses
-            or address.partition(".")[0] in resource_types
-            or not moved_blocks.isdisjoint((*calls, address))
-            or any(can_define_secret(address, definition.block) for definition in definitions)
+        if address in edited_addresses or any(
+            can_define_secret(address, definition.block) for definition in definitions
         ):
             yield calls, address

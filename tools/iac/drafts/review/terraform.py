@@ -23,7 +23,7 @@ from interlock.core.assessment.terraform import (
 )
 from interlock.tools.iac.drafts.preview.differences import get_block_address
 from interlock.tools.iac.drafts.preview.targets import TERRAFORM_DEPLOYERS
-from interlock.tools.iac.drafts.preview.terraform_blocks import strip_keys
+from interlock.tools.iac.drafts.preview.terraform_blocks import follow_moves, is_named, strip_keys
 from interlock.tools.iac.drafts.preview.terraform_modules import ModuleComparison
 from interlock.tools.iac.drafts.preview.units import UnitComparison, evaluate_side
 from interlock.tools.iac.drafts.review.terraform_backends import iter_backend_findings
@@ -31,8 +31,6 @@ from interlock.tools.iac.drafts.review.terraform_identities import iter_identity
 from interlock.tools.iac.drafts.review.terraform_resources import (
     ResourceUpdate,
     build_plan_entry,
-    follow_moves,
-    is_named,
     is_policy_document,
     iter_implied_moves,
     iter_resource_updates,

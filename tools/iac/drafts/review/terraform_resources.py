@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import json
 import re
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 
 from pydantic import JsonValue
@@ -15,7 +15,13 @@ from pydantic import JsonValue
 from interlock.core.formats.json_view import JsonView
 from interlock.core.formats.placeholders import is_known
 from interlock.tools.iac.drafts.preview.differences import get_block_address
-from interlock.tools.iac.drafts.preview.terraform_blocks import BlockPairs, is_call, is_exact, strip_keys
+from interlock.tools.iac.drafts.preview.terraform_blocks import (
+    BlockPairs,
+    follow_moves,
+    is_call,
+    is_exact,
+    strip_keys,
+)
 from interlock.tools.iac.drafts.preview.units import UnitComparison
 from interlock.tools.iac.drafts.review.terraform_symbols import (
     POLICY_DOCUMENT,
@@ -153,22 +159,6 @@ def iter_implied_moves(
         for target in (f"{address}[0]", address.removesuffix("[0]")):
             if target in new_resources and not is_call(address):
                 yield address, target
-
-
-def is_named(address: str, names: Iterable[str]) -> bool:
-    """Return whether one of the names is the address or its module."""
-    return any(f".{name}{suffix}" in f".{address}." for name in names for suffix in ".[")
-
-
-def follow_moves(address: str, moves: Sequence[tuple[str, str]]) -> list[str]:
-    """Return each address to which `moved` blocks take the resource, also through one another."""
-    addresses = [address]
-    unused_moves = list(moves)
-    for current_address in addresses:  # the list grows while it is read
-        matching_moves = [move for move in unused_moves if is_named(current_address, [move[0]])]
-        unused_moves = [move for move in unused_moves if move not in matching_moves]
-        addresses.extend(current_address.replace(source, target, 1) for source, target in matching_moves)
-    return addresses[1:]
 
 
 def build_change(address: str, before: Arguments, after: Arguments) -> PlannedChange:

@@ -98,7 +98,7 @@ class ModuleEvaluation(Evaluation):
     skipped_prefixes: tuple[str, ...] = ()
     """The local module calls that could not be evaluated."""
     unreached_prefixes: frozenset[str] = frozenset()
-    """The local module calls that the caller chose to skip."""
+    """The local module calls that the caller chose to skip, wholly or in part."""
     has_masked_values: bool = False
     """Whether a value that the code gives is unknown only because it is marked as sensitive."""
     has_unread_inputs: bool = False
@@ -114,7 +114,7 @@ class _Run:
     root_folder: str
     runs_in_folder: bool
     fetched_paths: Container[str]
-    skipped_calls: Container[str]
+    skipped_calls: Mapping[str, Container[str]]
     unreached_prefixes: set[str] = field(default_factory=set)
     used_outputs: set[str] = field(default_factory=set)
     origins: dict[str, dict[str, Origin]] = field(default_factory=dict)
@@ -141,13 +141,13 @@ def evaluate_root_module(
     has_text_inputs: bool = False,
     runs_in_folder: bool = False,
     is_fetched: bool = False,
-    skipped_calls: Container[str] = (),
+    skipped_calls: Mapping[str, Container[str]] | None = None,
 ) -> ModuleEvaluation:
     """Evaluate a module with `inputs`, of which a later one overrides an earlier one.
 
     `prefix` starts all addresses. `has_text_inputs` says that the inputs may travel as `TF_VAR_` text.
     `runs_in_folder` says that relative paths start at `folder`. `is_fetched` says that the files are a package's.
-    Of `skipped_calls`, which are addresses without instance keys, only the arguments are evaluated.
+    Of `skipped_calls`, which are addresses without instance keys, only the listed definitions are evaluated.
     """
     fetched_paths = files if is_fetched else ()
     run = _Run(
@@ -156,7 +156,7 @@ def evaluate_root_module(
         root_folder=folder,
         runs_in_folder=runs_in_folder,
         fetched_paths=fetched_paths,
-        skipped_calls=skipped_calls,
+        skipped_calls=skipped_calls or {},
     )
     code = read_module_code(folder, {**_select_code_files(files, folder), **generated_files}, fetched_paths)
     settings = _ModuleInstance(run, code, inputs, prefix, provider_scope=prefix).compute_settings()
@@ -192,6 +192,7 @@ class _ModuleInstance:
         self._run = run
         self._code = code
         self._prefix = prefix
+        self._needs_origins = prefix not in run.unreached_prefixes
         self._inputs = {name: _list_variable_inputs(code, name, inputs) for name in code.variables}
         self._traces: dict[str, tuple[Assignment, ...]] = {}
         self._tracer = self._build_tracer({})
@@ -302,6 +303,8 @@ class _ModuleInstance:
 
     def _trace_instance(self, repetition: Argument, values: Mapping[str, JsonValue], label: str) -> Origin:
         """Return the origin of `each` or `count`."""
+        if not self._needs_origins:
+            return Origin()
         collection = values[repetition.key]
         if label == "*":
             return self._tracer.trace_argument(repetition)
@@ -313,7 +316,7 @@ class _ModuleInstance:
         self, arguments: Mapping[str, Argument], values: Mapping[str, JsonValue], instance_origin: Origin
     ) -> dict[str, Origin]:
         origins = {}
-        for key in (key for key in values if not is_known(values[key])):
+        for key in (key for key in values if self._needs_origins and not is_known(values[key])):
             origin = self._tracer.trace_unknown_parts(arguments[key], values[key])
             if depends_on_instance(arguments[key]):
                 origin = origin.add_inputs([instance_origin])
@@ -430,10 +433,14 @@ class _ModuleInstance:
             try:
                 if len(run.results) > _MAX_MODULE_INSTANCES:
                     raise BadInput(f"the root has more than {_MAX_MODULE_INSTANCES} module instances")
-                if _INSTANCE_KEY_PATTERN.sub("", prefix).removesuffix(".") in run.skipped_calls:
+                needed_addresses = run.skipped_calls.get(_INSTANCE_KEY_PATTERN.sub("", prefix)[:-1])
+                if needed_addresses is not None:
                     run.unreached_prefixes.add(prefix)
-                    return []
+                    if not needed_addresses:
+                        return []
                 code = read_module_code(folder, code_files, run.fetched_paths)
+                if needed_addresses:
+                    code = code.select_definitions(needed_addresses)
                 provider_scope = run.provider_scopes[prefix.removesuffix(".")]
                 run.results[call] = _ModuleInstance(
                     run, code, inputs, prefix, provider_scope

@@ -1,6 +1,6 @@
 """Finds the module calls of a root that a change or a question cannot reach. It reads the code and runs no program.
 
-Guarantee: a definition that uses a start, and each anchor, has the same value when those calls are skipped.
+Guarantee: a definition that uses a start, and each anchor, has the same value when the rest of those calls is skipped.
 A reference is any text that looks like one, so the graph may have too many edges but lacks none.
 """
 
@@ -9,18 +9,23 @@ from __future__ import annotations
 import re
 from collections import defaultdict
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from functools import lru_cache
+from typing import TYPE_CHECKING
 
 from interlock.core.errors import BadInput
 from interlock.core.formats.file_tree import Files, join_repository_path
 from interlock.core.hcl.blocks import Block
+from interlock.core.hcl.expressions import unwrap_expression
 from interlock.core.hcl.module_files import list_module_code_files
 from interlock.core.hcl.parser import read_node_text
 from interlock.tools.iac.rendering.terraform.module_code import read_module_code
 from interlock.tools.iac.rendering.terraform.roots import TerraformRoot
 from interlock.tools.iac.rendering.terraform.syntax import read_literal
 from interlock.tools.iac.rendering.terraform.variables import parse_hcl, parse_variable_file
+
+if TYPE_CHECKING:
+    from tree_sitter import Node
 
 Calls = tuple[str, ...]
 """The way from the root to a module, such as `("module.net", "module.nat")`."""
@@ -43,6 +48,8 @@ class Definition:
     text: str
     references: frozenset[tuple[str, ...]] = frozenset()
     block: Block | None = field(default=None, compare=False)
+    is_mapping: bool = False
+    """Whether it is a local whose code is in braces."""
 
 
 class ModuleGraph:
@@ -53,7 +60,8 @@ class ModuleGraph:
         self.definitions: dict[Name, list[Definition]] = defaultdict(list)
         self.inputs: dict[Name, set[Name]] = defaultdict(set)
         self.remote_calls: set[Name] = set()
-        self.repeated_calls: set[Calls] = set()
+        self.unused_outputs: set[Name] = set()
+        """The evaluation takes no mapping from a module, and nothing from a call with instances."""
         self._outputs: dict[Calls, set[str]] = {}
         self._add_module((), root.folder or "")
         for path in root.variable_files:
@@ -68,6 +76,7 @@ class ModuleGraph:
         paths = list_module_code_files(self._files, folder)
         entries = [entry for path in paths for entry in _list_definitions(path, self._files[path])]
         self._outputs[calls] = {name for name, _ in entries if name.startswith("output.")}
+        self.unused_outputs.update((calls, output) for output in _iter_mapping_outputs(dict(entries)))
         for name, definition in entries:  # a reference to a call needs its outputs
             if name.startswith("module.") and definition.block:
                 self._add_called_module((*calls, name), folder, definition.block)
@@ -86,7 +95,7 @@ class ModuleGraph:
         else:
             self.remote_calls.add((calls, calls[-1]))
         if "count" in block.attributes or "for_each" in block.attributes:
-            self.repeated_calls.add(calls)
+            self.unused_outputs.update((calls, output) for output in self._outputs.get(calls, ()))
 
     def _add_call(self, calls: Calls, call: Definition, block: Block) -> None:
         caller = calls[:-1]
@@ -121,12 +130,12 @@ class ModuleGraph:
             yield from ((calls, output) for output in named_outputs or self._outputs[calls])
 
 
-def list_unreached_calls(
-    graphs: Sequence[ModuleGraph], starts: Iterable[Name], anchors: Iterable[Name] = ()
-) -> tuple[str, ...]:
-    """Return the addresses of the calls that none of the roots needs, without instance keys.
+def map_unreached_calls(
+    graphs: Sequence[ModuleGraph], starts: Iterable[Name], anchors: Collection[Name] = ()
+) -> dict[str, tuple[str, ...]]:
+    """Return each call in which nothing is reached, with the definitions that other modules need from it.
 
-    The effects of `starts` are followed. Of `anchors`, only their own values count.
+    The effects of `starts` are followed. Of `anchors`, only their own values count, without their origins.
     """
     inputs: dict[Name, set[Name]] = defaultdict(set)
     users: dict[Name, set[Name]] = defaultdict(set)
@@ -134,20 +143,25 @@ def list_unreached_calls(
         inputs[name] |= own_inputs
         for input_name in own_inputs:
             users[input_name].add(name)
-    shown_names = _follow_edges(starts, users).union(anchors, *(graph.remote_calls for graph in graphs))
+    shown_names = _follow_edges(starts, users)
     shown_modules = {calls[:length] for calls, _ in shown_names for length in range(len(calls) + 1)}
     # The arguments of a call are judged together, and name what is inside.
     shown_names.update((calls, calls[-1]) for calls in shown_modules if calls)
-    needed_modules = {calls for calls, _ in _follow_edges(shown_names, inputs)}
-    # The evaluation takes no output from a call with instances.
-    needed_modules = {
-        calls for calls in needed_modules if any(calls not in graph.repeated_calls for graph in graphs)
-    }
-    modules = {calls for calls, _ in inputs}
-    return tuple(sorted(".".join(calls) for calls in modules - shown_modules - needed_modules if calls))
+    kept_names = shown_names.union(anchors, *(graph.remote_calls for graph in graphs))
+    # A variable has a value only if something uses it.
+    kept_names.update(*(users[name] for name in anchors if name[1].startswith("var.")))
+    unused_outputs = set.intersection(*(graph.unused_outputs for graph in graphs))
+    needed_names = _follow_edges(kept_names, {name: inputs[name] - unused_outputs for name in inputs})
+    addresses: dict[Calls, set[str]] = {calls: set() for calls, _ in inputs}
+    for calls, address in needed_names:
+        addresses[calls].add(address)
+        if calls:
+            addresses[calls[:-1]].add(calls[-1])
+    unreached_calls = sorted(addresses.keys() - shown_modules - {()})
+    return {".".join(calls): tuple(sorted(addresses[calls])) for calls in unreached_calls}
 
 
-def list_references(text: str) -> frozenset[tuple[str, ...]]:
+def _list_references(text: str) -> frozenset[tuple[str, ...]]:
     references = set(_REFERENCE_PATTERN.findall(text))
     return frozenset(tuple(map("".join, _STEP_PATTERN.findall(reference))) for reference in references)
 
@@ -162,6 +176,20 @@ def _follow_edges(starts: Iterable[Name], edges: Mapping[Name, Collection[Name]]
     return reached_names
 
 
+def _iter_mapping_outputs(definitions: Mapping[str, Definition]) -> Iterator[str]:
+    for name, definition in definitions.items():
+        value = definition.block.attributes.get("value") if definition.block else None
+        if value and name.startswith("output."):
+            local = definitions.get(read_node_text(value.expression))
+            if _is_mapping(value.expression) or (local and local.is_mapping):
+                yield name
+
+
+def _is_mapping(expression: Node) -> bool:
+    node = unwrap_expression(expression)
+    return node.type in ("object", "for_expr") and read_node_text(node).startswith("{")
+
+
 @lru_cache(maxsize=512)
 def _list_definitions(path: str, content: bytes) -> tuple[tuple[str, Definition], ...]:
     read_module_code("", {path: content})  # it refuses what the evaluation would
@@ -170,7 +198,8 @@ def _list_definitions(path: str, content: bytes) -> tuple[tuple[str, Definition]
         if block.kind == "locals":
             for name, attribute in block.attributes.items():
                 text = f"{name} = {read_node_text(attribute.expression)}"
-                entries.append((f"local.{name}", _define_text(path, text)))
+                local = replace(_define_text(path, text), is_mapping=_is_mapping(attribute.expression))
+                entries.append((f"local.{name}", local))
         elif block.kind == "variable":
             entries.append((f"var.{block.name}", _define_block(path, block)))
         elif block.kind in ("resource", "data", "module", "output"):
@@ -182,12 +211,12 @@ def _list_definitions(path: str, content: bytes) -> tuple[tuple[str, Definition]
 
 
 def _define_text(path: str, text: str) -> Definition:
-    return Definition(path, text, list_references(text))
+    return Definition(path, text, _list_references(text))
 
 
 def _define_block(path: str, block: Block) -> Definition:
     """`depends_on` orders the blocks, and passes no value."""
     nodes = [attribute.expression for key, attribute in block.attributes.items() if key != "depends_on"]
     nodes += (child.node for child in block.blocks)
-    references = list_references("\n".join(map(read_node_text, nodes)))
+    references = _list_references("\n".join(map(read_node_text, nodes)))
     return Definition(path, read_node_text(block.node), references, block)

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Collection, Iterator, Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from posixpath import basename, dirname
 
 from interlock.core.errors import BadInput
@@ -65,8 +65,8 @@ class TerraformRoot(Target):
     variable_files: tuple[str, ...]
     provider_variables: tuple[str, ...] = ()
     """The variables that its provider blocks read."""
-    skipped_calls: tuple[str, ...] = ()
-    """The calls of local modules that a change or a question does not reach."""
+    skipped_calls: Mapping[str, tuple[str, ...]] = field(default_factory=dict)
+    """The calls of local modules that a change or a question does not reach, with what is still needed inside."""
 
     def select_inputs(self, files: Files, paths: frozenset[str]) -> frozenset[str]:
         foreign_paths = {path for path in paths - self.paths if path.endswith(".tfvars")}
