@@ -6,6 +6,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from functools import cached_property
 from typing import TYPE_CHECKING
+from weakref import WeakValueDictionary
 
 from interlock.core.errors import BadInput
 from interlock.core.formats.text_file import decode_text
@@ -19,6 +20,9 @@ from interlock.core.hcl.parser import (
 
 if TYPE_CHECKING:
     from tree_sitter import Node
+
+_LIVE_FILES: WeakValueDictionary[bytes, Block] = WeakValueDictionary()
+"""The parsed files that some caller still holds. A text can hold secrets, so it is kept no longer than that."""
 
 
 @dataclass(frozen=True)
@@ -61,11 +65,13 @@ class Block:
 
 def parse_hcl_file(raw: bytes, name: str) -> Block | None:
     """Parse an HCL file into one unnamed block. Return None if the file is not text or has a syntax error."""
+    if file := _LIVE_FILES.get(raw):
+        return file
     try:
         root = parse_hcl(decode_text(raw, name).replace("\r\n", "\n"))
     except BadInput:
         return None
-    return None if root is None else _build_block_from_node("", "", 1, root)
+    return None if root is None else _LIVE_FILES.setdefault(raw, _build_block_from_node("", "", 1, root))
 
 
 def apply_hcl_edits(raw: bytes, name: str, edits: Sequence[tuple[Node, str]]) -> bytes:

@@ -11,6 +11,8 @@ _RESOURCES = (
     'resource "aws_instance" "NAME" {\n  count = length(VALUE) % 3\n  ami = VALUE\n  subnet_id = aws_eip.NAME.id\n}\n',
     'resource "aws_db_instance" "NAME" {\n  publicly_accessible = VALUE == "changed"\n  engine = VALUE\n}\n',
     'resource "aws_s3_bucket" "NAME" {\n  bucket = "${VALUE}-${aws_eip.NAME.id}"\n  tags = { team = LITERAL }\n}\n',
+    'resource "google_bigquery_dataset" "NAME" {\n  is_case_insensitive = VALUE\n}\n',
+    'variable "third" {\n  sensitive = true\n  default = "text-30"\n}\nlocals { copy = var.third }\n',
     'resource "aws_ssm_parameter" "NAME" {\n  type = "SecureString"\n  value = VALUE\n}\n',
 )
 _REPETITIONS = ("", "", "", "count = 1", "count = length(VALUE) % 2", "for_each = toset([VALUE])")
@@ -49,7 +51,7 @@ def _generate_module(chooser: random.Random, name: str, callees: list[str]) -> s
         arguments.append(chooser.choice(["", "", "providers = { aws = aws.west }"]))
         body = "".join(f"  {argument}\n" for argument in arguments if argument)
         code += _fill_code(chooser, f'module "c{number}" {{\n  source = "{source}"\n{body}}}\n', values)
-        output = chooser.choice(["text", "text", "id"])
+        output = chooser.choice(["text", "text", "id", "tags.team"])
         reference = f"module.c{number}.{output}"
         if repetition:
             reference = f'join("", [for instance in module.c{number} : instance.{output}])'
@@ -57,8 +59,9 @@ def _generate_module(chooser: random.Random, name: str, callees: list[str]) -> s
         values.append(f"local.from_c{number}")
     blocks = [
         'locals { label = "${VALUE}-${VALUE}" }\nresource "aws_eip" "NAME" { domain = local.label }\n',
-        *chooser.sample(_RESOURCES[:-1] if chooser.random() < 0.7 else _RESOURCES, 2),
+        *chooser.sample(_RESOURCES[:-3] if chooser.random() < 0.8 else _RESOURCES, 2),
         'output "text" { value = VALUE }\noutput "id" { value = "${aws_eip.NAME.id}-${VALUE}" }\n',
+        'output "tags" { value = { team = local.label } }\n',
     ]
     return code + _fill_code(chooser, "".join(blocks).replace("NAME", name), values)
 

@@ -1,11 +1,14 @@
 """A review or a question skips the Terraform modules that it cannot reach, and says what the whole root would."""
 
+import math
 from posixpath import dirname
 
 import pytest
 
 from interlock.core.redaction import Redactor
 from interlock.index.code.cache_file import CacheFolder
+from interlock.tools.iac.drafts.preview.targets import ChangedTree
+from interlock.tools.iac.drafts.preview.terraform_pruning import is_pruned, prune_pairs
 from interlock.tools.iac.drafts.review.report import ChangeReview
 from interlock.tools.iac.rendering.basis.programs import (
     ProgramFailed,
@@ -13,6 +16,7 @@ from interlock.tools.iac.rendering.basis.programs import (
     run_on_files,
     use_result_cache,
 )
+from interlock.tools.iac.rendering.evaluator import Evaluator
 from interlock.tools.knowledge.folders import KnowledgeSource
 from interlock.tools.knowledge.library import KnowledgeBase
 from tests.support.code_reviews import compare_texts, list_harms, replace_text
@@ -22,8 +26,8 @@ from tests.support.rendering import programs  # noqa: F401
 
 pytestmark = pytest.mark.system
 SEEDS = [0, *(pytest.param(seed, marks=pytest.mark.prove) for seed in range(1, 40))]
-PIN = 'variable "sensitive_pin" { description = "engine, domain, delay" }\n'
-"""An unused variable has no value. This one could be a secret or an answer, so its module is never skipped."""
+PIN = 'variable "pin" { description = "engine, domain, delay, /main.tf" }\nvariable "other_pin" { default = "terraform.tfvars" }\n'
+"""An unused variable has no value. These may be an answer or read the changed file, so their module is reached."""
 QUEUE = 'variable "name" {}\nresource "aws_sqs_queue" "%s" {\n  name = var.name\n  delay_seconds = 5\n}\n'
 CALL = 'module "%s" {\n  source = "../modules/%s"\n  name = %s\n}\n'
 SHOP = {
@@ -45,7 +49,9 @@ def pin_modules(files):
 
 def list_skipped_calls(before, after):
     [unit] = compare_texts(before, after, is_review=True).units
-    return unit.pair.after.skipped_calls
+    subjects = [setting.subject for setting in unit.after.settings]
+    calls = ("module.other", "module.source", "module.user")
+    return tuple(call for call in calls if not any(subject.startswith(f"{call}.") for subject in subjects))
 
 
 @pytest.fixture
@@ -100,8 +106,38 @@ def test_only_the_modules_that_a_change_reaches_or_needs_are_evaluated(old, new,
     assert list_skipped_calls(files, replace_text(files, old, new)) == skipped_calls
 
 
-def test_a_pinned_root_skips_nothing():
-    assert list_skipped_calls(pin_modules(SHOP), pin_modules(replace_text(SHOP, "= 5", "= 6"))) == ()
+@pytest.mark.parametrize("seed", range(40))
+def test_a_pinned_root_is_evaluated_whole(seed):
+    before, after = (
+        {path: text.encode() for path, text in pin_modules(files).items()} for files in generate_change(seed)
+    )
+    changes = {path: after[path] for path in after if after[path] != before[path]}
+    tree = ChangedTree(Evaluator(before), changes, math.inf)
+    assert not any(map(is_pruned, prune_pairs(tree, tree.pairs)))
+
+
+def test_a_module_that_feeds_the_change_gives_its_output_and_no_resource():
+    files = SHOP | {"modules/source/queue.tf": 'resource "aws_eip" "spare" { domain = var.name }\n'}
+    edit = replace_text(files, '"orders" {', '"orders" {\n  policy = var.name')
+    [unit] = compare_texts(files, edit, is_review=True).units
+    assert [difference.after for difference in unit.differences] == ['"north"']
+    assert not any("aws_eip" in setting.subject for setting in unit.after.settings)
+
+
+def test_an_old_move_into_an_unchanged_module_keeps_it_skipped():
+    files = SHOP | {"prod/moves.tf": "moved {\n  from = module.old\n  to = module.other\n}\n"}
+    assert "module.other" in list_skipped_calls(files, replace_text(files, 'user"\n', 'user"\n  count = 1\n'))
+
+
+def test_a_move_into_an_unchanged_module_is_judged_with_that_module(review_both_ways):
+    files = SHOP | {
+        "prod/moves.tf": 'resource "aws_db_instance" "old" { engine = "mysql" }\n',
+        "modules/other/db.tf": 'resource "aws_db_instance" "new" {\n  count = length(aws_eip.a.id)\n}\n',
+    }
+    move = "moved {\n  from = aws_db_instance.old\n  to = module.other.aws_db_instance.new[0]\n}\n"
+    assert not review_both_ways(
+        files, files | {"prod/moves.tf": move, "prod/main.tf": files["prod/main.tf"] + "\n"}
+    ).checks.findings
 
 
 def test_a_name_that_an_unchanged_module_has_is_a_duplicate():

@@ -53,7 +53,7 @@ from interlock.tools.iac.drafts.preview.warnings import (
     iter_possible_syntax_faults,
     needs_no_rendering,
 )
-from interlock.tools.iac.rendering.basis.model import Certainty
+from interlock.tools.iac.rendering.basis.model import Certainty, Target
 from interlock.tools.iac.rendering.basis.setup import DEFAULT_SETUP, EvaluationSetup, use_setup
 from interlock.tools.iac.rendering.basis.text_results import share_text_results
 from interlock.tools.iac.rendering.evaluator import Evaluator
@@ -62,7 +62,6 @@ from interlock.tools.iac.rendering.kubernetes.helmfile_templates import collect_
 from interlock.tools.iac.rendering.kubernetes.kustomize import Overlay
 from interlock.tools.iac.rendering.kubernetes.secret_files import iter_secret_source_paths
 from interlock.tools.iac.rendering.terraform.named_files import is_path_spelled
-from interlock.tools.iac.rendering.terraform.roots import TerraformRoot
 from interlock.tools.iac.terraform.loaded_workspace import Permit
 from interlock.tools.iac.terraform.settings import TerraformSettings
 from interlock.tools.iac.terraform.workspaces import Workspaces
@@ -75,7 +74,7 @@ _MAX_DRAFT_DIFFERENCES = 40
 _MAX_REVIEW_DIFFERENCES = 200
 """Those of one unit. A draft's must fit on a card."""
 _BATCH_PAIRS = 12
-_RENDERING_THREADS = 3
+RENDERING_THREADS = 3
 """Two programs run at a time, while the third thread prepares or reads."""
 _SECRET_FILE_NOTE = "its lines are left out, because a Secret is made from it"  # noqa: S105 - a message
 
@@ -338,19 +337,21 @@ class TreeComparison:
     def _render_pairs(self, pairs: Sequence[TargetPair]) -> None:
         """Evaluate charts, overlays and roots side by side, because most of their time passes in other programs."""
 
-        def render_pair(pair: TargetPair) -> None:
-            if not self._has_time():
-                return
-            if pair.before:
-                self._tree.base.evaluate_target(pair.before)
-            if pair.after:
-                self._tree.head.evaluate_target(pair.after)
+        def render_side(side: tuple[Evaluator, Target | None]) -> None:
+            evaluator, target = side
+            if target and self._has_time():
+                evaluator.evaluate_target(target)
 
         slow_pairs = [
-            pair for pair in pairs if isinstance(pair.target, HelmRelease | Overlay | TerraformRoot)
+            pair
+            for pair in pairs
+            if isinstance(pair.target, HelmRelease | Overlay) or pair.target.deployer in TERRAFORM_DEPLOYERS
         ]
         if len(slow_pairs) > 1:
-            map_in_threads(render_pair, slow_pairs, _RENDERING_THREADS)
+            # The old sides come first, so that the new ones find what they share in the cache.
+            sides = [(self._tree.base, pair.before) for pair in slow_pairs]
+            sides += [(self._tree.head, pair.after) for pair in slow_pairs]
+            map_in_threads(render_side, sides, RENDERING_THREADS)
 
     def _has_time(self) -> bool:
         return time.monotonic() < self._deadline

@@ -8,7 +8,7 @@ Guarantee: the findings are those of the whole root, unless the evaluation of a 
 from __future__ import annotations
 
 import re
-from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterable, Iterator, Sequence
 from dataclasses import replace
 from posixpath import basename
 
@@ -19,17 +19,16 @@ from interlock.tools.iac.drafts.preview.targets import ChangedTree, TargetPair
 from interlock.tools.iac.drafts.preview.terraform_blocks import follow_moves, is_named, strip_keys
 from interlock.tools.iac.drafts.preview.terraform_identities import group_by_identity
 from interlock.tools.iac.drafts.preview.units import UnitComparison, compare_unit
-from interlock.tools.iac.rendering.terraform.reach import ModuleGraph, Name, map_unreached_calls
+from interlock.tools.iac.rendering.terraform.module import ModuleEvaluation
+from interlock.tools.iac.rendering.terraform.reach import ModuleGraph, Name, Reach, find_reach
 from interlock.tools.iac.rendering.terraform.roots import TerraformRoot
-
-_SkippedCalls = Mapping[str, tuple[str, ...]]
 
 
 def prune_pairs(
     tree: ChangedTree, pairs: Iterable[TargetPair], resource_types: Collection[str] = ()
 ) -> Iterator[TargetPair]:
     """Yield the pairs without their unreached calls. The resources of `resource_types` stay in every module."""
-    calls_by_edit: dict[object, _SkippedCalls] = {}
+    reaches: dict[object, Reach | None] = {}
     for pair in pairs:
         if not isinstance(pair.before, TerraformRoot) or not isinstance(pair.after, TerraformRoot):
             yield pair
@@ -41,27 +40,27 @@ def prune_pairs(
             pair.changed_paths,
             pair.before.paths ^ pair.after.paths,
         )
-        if edit not in calls_by_edit:
-            calls_by_edit[edit] = _map_skipped_calls(
+        if edit not in reaches:
+            reaches[edit] = _find_edit_reach(
                 tree, pair.before, pair.after, pair.changed_paths, resource_types
             )
-        yield _skip_calls(pair, calls_by_edit[edit])
+        yield _set_reach(pair, reaches[edit])
 
 
-def _map_skipped_calls(
+def _find_edit_reach(
     tree: ChangedTree,
     before: TerraformRoot,
     after: TerraformRoot,
     paths: frozenset[str],
     resource_types: Collection[str],
-) -> _SkippedCalls:
+) -> Reach | None:
     if not paths <= before.paths | after.paths:
-        return {}  # the code does not say who reads such a file
+        return None  # the code does not say who reads such a file
     try:
-        old_graph = ModuleGraph(tree.base.files, before)
-        new_graph = ModuleGraph(tree.head.files, after)
+        old_graph = before.build_graph(tree.base.files)
+        new_graph = after.build_graph(tree.head.files)
     except BadInput:  # the evaluation reports it
-        return {}
+        return None
     edited_names = {
         name
         for name in old_graph.definitions.keys() | new_graph.definitions
@@ -71,11 +70,11 @@ def _map_skipped_calls(
     starts = edited_names.union(*(_iter_code_readers(graph, tree) for graph in graphs))
     starts.update(name for name in new_graph.definitions if name[1].partition(".")[0] in resource_types)
     anchors = [name for graph in graphs for name in _iter_anchors(graph, paths, edited_names)]
-    return map_unreached_calls(graphs, starts, anchors)
+    return find_reach(graphs, starts, anchors)
 
 
 def widen_pair(pair: TargetPair) -> TargetPair:
-    return _skip_calls(pair, {})
+    return _set_reach(pair, None)
 
 
 def widen_unit(unit: UnitComparison) -> UnitComparison:
@@ -87,7 +86,7 @@ def widen_unit(unit: UnitComparison) -> UnitComparison:
 
 
 def is_pruned(pair: TargetPair) -> bool:
-    return isinstance(pair.target, TerraformRoot) and bool(pair.target.skipped_calls)
+    return isinstance(pair.target, TerraformRoot) and pair.target.reach is not None
 
 
 def complete_unit(tree: ChangedTree, unit: UnitComparison, code: Sequence[Difference]) -> UnitComparison:
@@ -108,15 +107,15 @@ def _has_move_across_skipped_call(unit: UnitComparison) -> bool:
     ends = [end for subject in old_subjects - new_subjects for end in follow_moves(subject, unit.moves)]
     for subject in new_subjects - old_subjects:
         ends += (source for source, target in unit.moves if is_named(subject, [target]))
-    calls = unit.pair.target.skipped_calls if isinstance(unit.pair.target, TerraformRoot) else {}
-    return any(strip_keys(end).startswith(f"{call}.") for end in ends for call in calls)
+    prefixes = unit.after.unreached_prefixes if isinstance(unit.after, ModuleEvaluation) else ()
+    return any(strip_keys(end).startswith(strip_keys(prefix)) for end in ends for prefix in prefixes)
 
 
-def _skip_calls(pair: TargetPair, calls: _SkippedCalls) -> TargetPair:
+def _set_reach(pair: TargetPair, reach: Reach | None) -> TargetPair:
     if not isinstance(pair.before, TerraformRoot) or not isinstance(pair.after, TerraformRoot):
         return pair
-    after = replace(pair.after, skipped_calls=calls)
-    return replace(pair, target=after, before=replace(pair.before, skipped_calls=calls), after=after)
+    after = replace(pair.after, reach=reach)
+    return replace(pair, target=after, before=replace(pair.before, reach=reach), after=after)
 
 
 def _iter_code_readers(graph: ModuleGraph, tree: ChangedTree) -> Iterator[Name]:

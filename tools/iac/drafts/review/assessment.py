@@ -10,15 +10,18 @@ from __future__ import annotations
 import re
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
+from itertools import chain
 
 from interlock.core.assessment.cluster import ClusterChange, name_object
 from interlock.core.assessment.live_objects import LiveObjects
 from interlock.core.assessment.model import ChangeAssessment, ChangeFinding
 from interlock.core.assessment.objects import Check, assess_cluster_change, iter_findings
 from interlock.core.assessment.terraform import DESTROYING_RULES
+from interlock.core.cancellation import map_in_threads
 from interlock.core.clusters.own_objects import has_own_labels
 from interlock.core.formats.placeholders import is_known
 from interlock.core.text.wording import format_name_list
+from interlock.tools.iac.drafts.preview import RENDERING_THREADS
 from interlock.tools.iac.drafts.preview.units import UnitComparison, iter_value_findings
 from interlock.tools.iac.drafts.review.application_sets import list_application_set_findings
 from interlock.tools.iac.drafts.review.definition_upgrades import drop_routine_definition_findings
@@ -92,7 +95,8 @@ def assess_units(
     is_review: bool = False,
 ) -> AssessedUnits:
     """Assess the Terraform code of the units, and the `changes` that their objects make to clusters."""
-    findings = [finding for unit in units for finding in list_terraform_findings(unit)]
+    # A root with sensitive values is evaluated again.
+    findings = list(chain(*map_in_threads(list_terraform_findings, units, RENDERING_THREADS)))
     findings += iter_value_findings(units)
     findings += [finding for unit in units for finding in iter_code_findings(unit, is_review=is_review)]
     schema_checker = SchemaChecker(units, changes, is_review=is_review)

@@ -30,6 +30,7 @@ from interlock.tools.iac.rendering.terraform.module_code import (
 )
 from interlock.tools.iac.rendering.terraform.origin_tracer import OriginTracer
 from interlock.tools.iac.rendering.terraform.origins import Origin
+from interlock.tools.iac.rendering.terraform.reach import Reach
 from interlock.tools.iac.rendering.terraform.remote_outputs import map_exact_outputs
 from interlock.tools.iac.rendering.terraform.syntax import (
     find_nearest_expression,
@@ -49,7 +50,6 @@ from interlock.tools.sources.upstream.packages import ModuleRequest, Package
 
 _MAX_MODULE_INSTANCES = 40
 _REFERENCE_PATTERN = re.compile(r"\b(?:var|local)(?:\.[\w-]+)+")
-_INSTANCE_KEY_PATTERN = re.compile(r'\[(?:"(?:[^"\\]|\\.)*+"|\d++|\*)\]')
 _NAMESPACE_REFERENCE_PATTERN = re.compile(
     r"(kubernetes_namespace\w{0,3}\.[\w-]+)\.(?:id|metadata\S{1,4}name)"
 )
@@ -98,7 +98,7 @@ class ModuleEvaluation(Evaluation):
     skipped_prefixes: tuple[str, ...] = ()
     """The local module calls that could not be evaluated."""
     unreached_prefixes: frozenset[str] = frozenset()
-    """The local module calls that the caller chose to skip, wholly or in part."""
+    """The local module calls outside the `reach`, which may have no settings."""
     has_masked_values: bool = False
     """Whether a value that the code gives is unknown only because it is marked as sensitive."""
     has_unread_inputs: bool = False
@@ -114,7 +114,7 @@ class _Run:
     root_folder: str
     runs_in_folder: bool
     fetched_paths: Container[str]
-    skipped_calls: Mapping[str, Container[str]]
+    reach: Reach | None
     unreached_prefixes: set[str] = field(default_factory=set)
     used_outputs: set[str] = field(default_factory=set)
     origins: dict[str, dict[str, Origin]] = field(default_factory=dict)
@@ -141,13 +141,12 @@ def evaluate_root_module(
     has_text_inputs: bool = False,
     runs_in_folder: bool = False,
     is_fetched: bool = False,
-    skipped_calls: Mapping[str, Container[str]] | None = None,
+    reach: Reach | None = None,
 ) -> ModuleEvaluation:
     """Evaluate a module with `inputs`, of which a later one overrides an earlier one.
 
     `prefix` starts all addresses. `has_text_inputs` says that the inputs may travel as `TF_VAR_` text.
     `runs_in_folder` says that relative paths start at `folder`. `is_fetched` says that the files are a package's.
-    Of `skipped_calls`, which are addresses without instance keys, only the listed definitions are evaluated.
     """
     fetched_paths = files if is_fetched else ()
     run = _Run(
@@ -156,7 +155,7 @@ def evaluate_root_module(
         root_folder=folder,
         runs_in_folder=runs_in_folder,
         fetched_paths=fetched_paths,
-        skipped_calls=skipped_calls or {},
+        reach=reach,
     )
     code = read_module_code(folder, {**_select_code_files(files, folder), **generated_files}, fetched_paths)
     settings = _ModuleInstance(run, code, inputs, prefix, provider_scope=prefix).compute_settings()
@@ -192,7 +191,6 @@ class _ModuleInstance:
         self._run = run
         self._code = code
         self._prefix = prefix
-        self._needs_origins = prefix not in run.unreached_prefixes
         self._inputs = {name: _list_variable_inputs(code, name, inputs) for name in code.variables}
         self._traces: dict[str, tuple[Assignment, ...]] = {}
         self._tracer = self._build_tracer({})
@@ -219,6 +217,9 @@ class _ModuleInstance:
                 self._run.faults += self._iter_value_faults(translation, result)
                 return settings
             outputs |= known_outputs
+
+    def _is_reached(self, address: str) -> bool:
+        return not self._run.reach or self._run.reach.is_reached(self._prefix + address)
 
     def _build_tracer(self, values: Mapping[str, JsonValue]) -> OriginTracer:
         run = self._run
@@ -256,7 +257,9 @@ class _ModuleInstance:
     def _iter_settings(self, translation: Translation, values: dict[str, JsonValue]) -> Iterator[Setting]:
         for name, reference in translation.variable_references.items():
             yield from self._iter_variable_settings(name, values[reference])
-        local_values = {name: values[f"local.{name}"] for name in self._code.locals}
+        local_values = {
+            name: values[f"local.{name}"] for name in self._code.locals if self._is_reached(f"local.{name}")
+        }
         self._run.origins[f"{self._prefix}local"] = self._map_origins(
             self._code.locals, local_values, Origin()
         )
@@ -277,6 +280,7 @@ class _ModuleInstance:
         is_decided = is_known(block_values.get(ENABLED_KEY))
         if is_decided and block_values.pop(ENABLED_KEY, True) in (False, "false"):
             return
+        is_reached = self._is_reached(address)
         instances = {address: (block_values, Origin())}
         if address in translation.instance_references:
             instance_keys = values[translation.instance_references[address]]
@@ -284,13 +288,16 @@ class _ModuleInstance:
             extent = block_values.get("count", instance_keys)
             yield from self._iter_argument_settings(address, repetition.key, repetition, extent)
             instances = {
-                f"{address}[{label}]": (own_values, self._trace_instance(repetition, block_values, label))
+                f"{address}[{label}]": (
+                    own_values,
+                    self._trace_instance(repetition, block_values, label) if is_reached else Origin(),
+                )
                 for label, own_values in _iter_instances(arguments, block_values, instance_keys)
             }
         for instance, (own_values, instance_origin) in instances.items():
             subject = self._prefix + instance
             text_inputs = own_values.pop(TEXT_INPUTS_KEY, None)
-            origins = self._map_origins(arguments, own_values, instance_origin)
+            origins = self._map_origins(arguments, own_values if is_reached else {}, instance_origin)
             if instance.endswith("[*]"):
                 origins["count" if "count" in arguments else "for_each"] = instance_origin
             self._run.origins[subject] = origins
@@ -303,8 +310,6 @@ class _ModuleInstance:
 
     def _trace_instance(self, repetition: Argument, values: Mapping[str, JsonValue], label: str) -> Origin:
         """Return the origin of `each` or `count`."""
-        if not self._needs_origins:
-            return Origin()
         collection = values[repetition.key]
         if label == "*":
             return self._tracer.trace_argument(repetition)
@@ -316,7 +321,7 @@ class _ModuleInstance:
         self, arguments: Mapping[str, Argument], values: Mapping[str, JsonValue], instance_origin: Origin
     ) -> dict[str, Origin]:
         origins = {}
-        for key in (key for key in values if self._needs_origins and not is_known(values[key])):
+        for key in (key for key in values if not is_known(values[key])):
             origin = self._tracer.trace_unknown_parts(arguments[key], values[key])
             if depends_on_instance(arguments[key]):
                 origin = origin.add_inputs([instance_origin])
@@ -433,14 +438,13 @@ class _ModuleInstance:
             try:
                 if len(run.results) > _MAX_MODULE_INSTANCES:
                     raise BadInput(f"the root has more than {_MAX_MODULE_INSTANCES} module instances")
-                needed_addresses = run.skipped_calls.get(_INSTANCE_KEY_PATTERN.sub("", prefix)[:-1])
-                if needed_addresses is not None:
+                if run.reach and not run.reach.is_reached(prefix[:-1]):
                     run.unreached_prefixes.add(prefix)
-                    if not needed_addresses:
+                    if not run.reach.is_needed(prefix[:-1]):
                         return []
                 code = read_module_code(folder, code_files, run.fetched_paths)
-                if needed_addresses:
-                    code = code.select_definitions(needed_addresses)
+                if run.reach and prefix in run.unreached_prefixes:
+                    code = run.reach.select_code(prefix, code)
                 provider_scope = run.provider_scopes[prefix.removesuffix(".")]
                 run.results[call] = _ModuleInstance(
                     run, code, inputs, prefix, provider_scope

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Container, Iterable, Iterator
-from dataclasses import dataclass, field, replace
+from dataclasses import dataclass, field
 from posixpath import dirname
 from typing import TYPE_CHECKING
 
@@ -52,14 +52,6 @@ class ModuleCode:
     providers: dict[str, str] = field(default_factory=dict)
     ignored_paths: dict[str, frozenset[str]] = field(default_factory=dict)
     has_provider_blocks: bool = False
-
-    def select_definitions(self, addresses: Container[str]) -> ModuleCode:
-        """Return the module with only these locals and blocks."""
-        return replace(
-            self,
-            locals={name: local for name, local in self.locals.items() if f"local.{name}" in addresses},
-            blocks={address: block for address, block in self.blocks.items() if address in addresses},
-        )
 
 
 def read_module_code(folder: str, code_files: Files, fetched_paths: Container[str] = ()) -> ModuleCode:

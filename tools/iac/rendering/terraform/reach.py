@@ -1,6 +1,6 @@
-"""Finds the module calls of a root that a change or a question cannot reach. It reads the code and runs no program.
+"""Finds what a change or a question reaches in the modules of a root. It reads the code and runs no program.
 
-Guarantee: a definition that uses a start, and each anchor, has the same value when the rest of those calls is skipped.
+Guarantee: a definition that uses a start, and each anchor, has the same value as in the whole root.
 A reference is any text that looks like one, so the graph may have too many edges but lacks none.
 """
 
@@ -11,21 +11,15 @@ from collections import defaultdict
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from functools import lru_cache
-from typing import TYPE_CHECKING
 
 from interlock.core.errors import BadInput
 from interlock.core.formats.file_tree import Files, join_repository_path
 from interlock.core.hcl.blocks import Block
-from interlock.core.hcl.expressions import unwrap_expression
 from interlock.core.hcl.module_files import list_module_code_files
 from interlock.core.hcl.parser import read_node_text
-from interlock.tools.iac.rendering.terraform.module_code import read_module_code
-from interlock.tools.iac.rendering.terraform.roots import TerraformRoot
+from interlock.tools.iac.rendering.terraform.module_code import ModuleCode, read_module_code
 from interlock.tools.iac.rendering.terraform.syntax import read_literal
 from interlock.tools.iac.rendering.terraform.variables import parse_hcl, parse_variable_file
-
-if TYPE_CHECKING:
-    from tree_sitter import Node
 
 Calls = tuple[str, ...]
 """The way from the root to a module, such as `("module.net", "module.nat")`."""
@@ -37,6 +31,7 @@ _SCOPE_ARGUMENTS = ("source", "version", "count", "for_each", "providers")
 _MAX_CALLS = 1_000
 _MAX_DEPTH = 20
 _REFERENCE_PATTERN = re.compile(r'(?<![\w.])[A-Za-z_][\w-]*+(?:\.[\w-]++|\["[^"\n$]*+"\]|\[\d++\])++')
+_INSTANCE_KEY_PATTERN = re.compile(r'\[(?:"(?:[^"\\]|\\.)*+"|\d++|\*)\]')
 _STEP_PATTERN = re.compile(r'\["([^"]*)"\]|([\w-]+)')
 
 
@@ -48,35 +43,56 @@ class Definition:
     text: str
     references: frozenset[tuple[str, ...]] = frozenset()
     block: Block | None = field(default=None, compare=False)
-    is_mapping: bool = False
-    """Whether it is a local whose code is in braces."""
+
+
+@dataclass(frozen=True)
+class Reach:
+    """Definitions and calls by their addresses, without instance keys.
+
+    Only the `reached` ones can change, so only they need origins. In other modules, only the `needed` ones count.
+    """
+
+    reached: frozenset[str]
+    needed: frozenset[str]
+
+    def is_reached(self, address: str) -> bool:
+        return _INSTANCE_KEY_PATTERN.sub("", address) in self.reached
+
+    def is_needed(self, address: str) -> bool:
+        return _INSTANCE_KEY_PATTERN.sub("", address) in self.needed
+
+    def select_code(self, prefix: str, code: ModuleCode) -> ModuleCode:
+        return replace(
+            code,
+            locals={key: code.locals[key] for key in code.locals if self.is_needed(f"{prefix}local.{key}")},
+            blocks={key: code.blocks[key] for key in code.blocks if self.is_needed(prefix + key)},
+        )
 
 
 class ModuleGraph:
     """The definitions of one root and of its local modules. Raises BadInput if a module cannot be evaluated."""
 
-    def __init__(self, files: Files, root: TerraformRoot) -> None:
+    def __init__(self, files: Files, folder: str, variable_files: Iterable[str]) -> None:
         self._files = files
         self.definitions: dict[Name, list[Definition]] = defaultdict(list)
         self.inputs: dict[Name, set[Name]] = defaultdict(set)
         self.remote_calls: set[Name] = set()
         self.unused_outputs: set[Name] = set()
-        """The evaluation takes no mapping from a module, and nothing from a call with instances."""
-        self._outputs: dict[Calls, set[str]] = {}
-        self._add_module((), root.folder or "")
-        for path in root.variable_files:
+        """The evaluation takes no output from a call with instances."""
+        self.outputs: dict[Calls, set[str]] = {}
+        self._add_module((), folder)
+        for path in variable_files:
             if path not in files:
                 raise BadInput(f"{path} is missing")
             for entry in parse_variable_file(path, files[path]):
                 self.definitions[(), f"var.{entry.name}"].append(Definition(path, entry.expression))
 
     def _add_module(self, calls: Calls, folder: str) -> None:
-        if len(self._outputs) > _MAX_CALLS or len(calls) > _MAX_DEPTH:
+        if len(self.outputs) > _MAX_CALLS or len(calls) > _MAX_DEPTH:
             raise BadInput("the root has too many module calls")
         paths = list_module_code_files(self._files, folder)
         entries = [entry for path in paths for entry in _list_definitions(path, self._files[path])]
-        self._outputs[calls] = {name for name, _ in entries if name.startswith("output.")}
-        self.unused_outputs.update((calls, output) for output in _iter_mapping_outputs(dict(entries)))
+        self.outputs[calls] = {name for name, _ in entries if name.startswith("output.")}
         for name, definition in entries:  # a reference to a call needs its outputs
             if name.startswith("module.") and definition.block:
                 self._add_called_module((*calls, name), folder, definition.block)
@@ -95,7 +111,7 @@ class ModuleGraph:
         else:
             self.remote_calls.add((calls, calls[-1]))
         if "count" in block.attributes or "for_each" in block.attributes:
-            self.unused_outputs.update((calls, output) for output in self._outputs.get(calls, ()))
+            self.unused_outputs.update((calls, output) for output in self.outputs.get(calls, ()))
 
     def _add_call(self, calls: Calls, call: Definition, block: Block) -> None:
         caller = calls[:-1]
@@ -123,19 +139,19 @@ class ModuleGraph:
         calls = (*module, address)
         if steps[0] != "module":
             yield module, address
-        elif not self._outputs.get(calls):
+        elif not self.outputs.get(calls):
             yield calls, address
         else:
-            named_outputs = self._outputs[calls].intersection(f"output.{step}" for step in steps[2:4])
-            yield from ((calls, output) for output in named_outputs or self._outputs[calls])
+            named_outputs = self.outputs[calls].intersection(f"output.{step}" for step in steps[2:4])
+            yield from ((calls, output) for output in named_outputs or self.outputs[calls])
 
 
-def map_unreached_calls(
+def find_reach(
     graphs: Sequence[ModuleGraph], starts: Iterable[Name], anchors: Collection[Name] = ()
-) -> dict[str, tuple[str, ...]]:
-    """Return each call in which nothing is reached, with the definitions that other modules need from it.
+) -> Reach | None:
+    """Follow the effects of `starts`, and return None if they reach every local module.
 
-    The effects of `starts` are followed. Of `anchors`, only their own values count, without their origins.
+    Of `anchors`, only their own values count.
     """
     inputs: dict[Name, set[Name]] = defaultdict(set)
     users: dict[Name, set[Name]] = defaultdict(set)
@@ -143,22 +159,24 @@ def map_unreached_calls(
         inputs[name] |= own_inputs
         for input_name in own_inputs:
             users[input_name].add(name)
-    shown_names = _follow_edges(starts, users)
-    shown_modules = {calls[:length] for calls, _ in shown_names for length in range(len(calls) + 1)}
+    reached_names = _follow_edges(starts, users)
+    reached_modules = {calls[:length] for calls, _ in reached_names for length in range(len(calls) + 1)}
+    if all(graph.outputs.keys() <= reached_modules | {()} for graph in graphs):
+        return None
     # The arguments of a call are judged together, and name what is inside.
-    shown_names.update((calls, calls[-1]) for calls in shown_modules if calls)
-    kept_names = shown_names.union(anchors, *(graph.remote_calls for graph in graphs))
+    reached_names.update((calls, calls[-1]) for calls in reached_modules if calls)
+    kept_names = reached_names.union(anchors, *(graph.remote_calls for graph in graphs))
     # A variable has a value only if something uses it.
     kept_names.update(*(users[name] for name in anchors if name[1].startswith("var.")))
     unused_outputs = set.intersection(*(graph.unused_outputs for graph in graphs))
     needed_names = _follow_edges(kept_names, {name: inputs[name] - unused_outputs for name in inputs})
-    addresses: dict[Calls, set[str]] = {calls: set() for calls, _ in inputs}
-    for calls, address in needed_names:
-        addresses[calls].add(address)
-        if calls:
-            addresses[calls[:-1]].add(calls[-1])
-    unreached_calls = sorted(addresses.keys() - shown_modules - {()})
-    return {".".join(calls): tuple(sorted(addresses[calls])) for calls in unreached_calls}
+    return Reach(_collect_addresses(reached_names), _collect_addresses(needed_names))
+
+
+def _collect_addresses(names: Collection[Name]) -> frozenset[str]:
+    """Return the addresses of the definitions, and of the calls that hold them."""
+    paths = [(*calls, address) for calls, address in names if not address.startswith("module.")]
+    return frozenset(map(".".join, [*paths, *(calls for calls, _ in names)]))
 
 
 def _list_references(text: str) -> frozenset[tuple[str, ...]]:
@@ -176,20 +194,6 @@ def _follow_edges(starts: Iterable[Name], edges: Mapping[Name, Collection[Name]]
     return reached_names
 
 
-def _iter_mapping_outputs(definitions: Mapping[str, Definition]) -> Iterator[str]:
-    for name, definition in definitions.items():
-        value = definition.block.attributes.get("value") if definition.block else None
-        if value and name.startswith("output."):
-            local = definitions.get(read_node_text(value.expression))
-            if _is_mapping(value.expression) or (local and local.is_mapping):
-                yield name
-
-
-def _is_mapping(expression: Node) -> bool:
-    node = unwrap_expression(expression)
-    return node.type in ("object", "for_expr") and read_node_text(node).startswith("{")
-
-
 @lru_cache(maxsize=512)
 def _list_definitions(path: str, content: bytes) -> tuple[tuple[str, Definition], ...]:
     read_module_code("", {path: content})  # it refuses what the evaluation would
@@ -198,8 +202,7 @@ def _list_definitions(path: str, content: bytes) -> tuple[tuple[str, Definition]
         if block.kind == "locals":
             for name, attribute in block.attributes.items():
                 text = f"{name} = {read_node_text(attribute.expression)}"
-                local = replace(_define_text(path, text), is_mapping=_is_mapping(attribute.expression))
-                entries.append((f"local.{name}", local))
+                entries.append((f"local.{name}", _define_text(path, text)))
         elif block.kind == "variable":
             entries.append((f"var.{block.name}", _define_block(path, block)))
         elif block.kind in ("resource", "data", "module", "output"):

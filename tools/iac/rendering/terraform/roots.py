@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Collection, Iterator, Mapping
-from dataclasses import dataclass, field
+from dataclasses import dataclass
 from posixpath import basename, dirname
 
 from interlock.core.errors import BadInput
@@ -40,6 +40,7 @@ from interlock.tools.iac.rendering.basis.setup import get_rendering_settings
 from interlock.tools.iac.rendering.terraform.module import evaluate_root_module
 from interlock.tools.iac.rendering.terraform.module_code import collect_module_files
 from interlock.tools.iac.rendering.terraform.named_files import select_terraform_inputs
+from interlock.tools.iac.rendering.terraform.reach import ModuleGraph, Reach
 from interlock.tools.iac.rendering.terraform.variables import parse_variable_block, parse_variable_file
 
 _DECLARATION_PATTERN = re.compile(rb'(?m)^[ \t]*variable\s+"?([\w-]+)')
@@ -65,8 +66,11 @@ class TerraformRoot(Target):
     variable_files: tuple[str, ...]
     provider_variables: tuple[str, ...] = ()
     """The variables that its provider blocks read."""
-    skipped_calls: Mapping[str, tuple[str, ...]] = field(default_factory=dict)
-    """The calls of local modules that a change or a question does not reach, with what is still needed inside."""
+    reach: Reach | None = None
+    """What a change or a question reaches, or None to evaluate everything."""
+
+    def build_graph(self, files: Files) -> ModuleGraph:
+        return ModuleGraph(files, self.folder or "", self.variable_files)
 
     def select_inputs(self, files: Files, paths: frozenset[str]) -> frozenset[str]:
         foreign_paths = {path for path in paths - self.paths if path.endswith(".tfvars")}
@@ -84,7 +88,7 @@ class TerraformRoot(Target):
                 raise BadInput(f"{path}, which rendering.roots names, is not among the readable files")
         inputs = [value for path in self.variable_files for value in parse_variable_file(path, files[path])]
         return evaluate_root_module(
-            files, self.folder or "", inputs, {}, runs_in_folder=True, skipped_calls=self.skipped_calls
+            files, self.folder or "", inputs, {}, runs_in_folder=True, reach=self.reach
         )
 
 

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Callable, Iterator, Mapping
+from functools import lru_cache
 from typing import TYPE_CHECKING
 
 from pydantic import JsonValue
@@ -15,7 +16,7 @@ from interlock.core.hcl.expressions import (
     list_element_nodes,
     unwrap_expression,
 )
-from interlock.core.hcl.parser import read_node_text
+from interlock.core.hcl.parser import iter_descendants, read_node_text
 from interlock.tools.iac.rendering.basis.unknowns import COMPUTED
 from interlock.tools.iac.rendering.basis.yaml_dialects import FieldPath
 
@@ -52,24 +53,29 @@ def rewrite_expression(
     loop_variables = collect_loop_variables(source.decode())
     pieces: list[bytes] = []
     position = 0
-    pending_nodes = [expression]
-    while pending_nodes:
-        node = pending_nodes.pop()
+    for node in _list_calls_and_references(expression):
         start = node.start_byte - expression.start_byte
         end = node.end_byte - expression.start_byte
         replacement = None
+        if start < position:  # it is inside a replaced call
+            continue
         if node.type == "function_call":
             replacement = replace_call(read_node_text(node.named_children[0]), node)
-        elif node.type == "variable_expr" and (reference := _REFERENCE_PATTERN.match(source, start)):
+        elif reference := _REFERENCE_PATTERN.match(source, start):
             steps = reference[0].decode().split(".")
             end = reference.end()
             replacement = None if steps[0] in loop_variables else replace_reference(steps)
-        if replacement is None:
-            pending_nodes += reversed(node.named_children)
-        else:
+        if replacement is not None:
             pieces += [source[position:start], replacement.encode()]
             position = end
     return b"".join([*pieces, source[position:]]).decode()
+
+
+@lru_cache(maxsize=4096)
+def _list_calls_and_references(expression: Node) -> tuple[Node, ...]:
+    """Both sides of a change and all environments rewrite the same expressions."""
+    nodes = (node for node in iter_descendants(expression) if node.type in ("function_call", "variable_expr"))
+    return tuple(sorted(nodes, key=lambda node: node.start_byte))
 
 
 def map_nested_expressions(node: Node) -> dict[FieldPath, Node]:

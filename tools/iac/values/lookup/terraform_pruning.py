@@ -12,7 +12,7 @@ from dataclasses import replace
 from interlock.core.errors import BadInput
 from interlock.core.formats.file_tree import Files
 from interlock.tools.iac.rendering.basis.model import Target
-from interlock.tools.iac.rendering.terraform.reach import ModuleGraph, Name, map_unreached_calls
+from interlock.tools.iac.rendering.terraform.reach import ModuleGraph, Name, find_reach
 from interlock.tools.iac.rendering.terraform.roots import TerraformRoot
 from interlock.tools.iac.values.lookup.words import Words
 
@@ -25,11 +25,11 @@ def prune_roots(files: Files, targets: Mapping[str, Target], setting: Words) -> 
     if len(roots) < len(targets) or setting.matches_files([]):
         return targets
     try:
-        graphs = [ModuleGraph(files, root) for root in roots.values()]
+        graphs = [root.build_graph(files) for root in roots.values()]
     except BadInput:  # the evaluation reports it
         return targets
-    calls = map_unreached_calls(graphs, (name for graph in graphs for name in _iter_starts(graph, setting)))
-    return {name: replace(root, skipped_calls=calls) for name, root in roots.items()}
+    reach = find_reach(graphs, (name for graph in graphs for name in _iter_starts(graph, setting)))
+    return {name: replace(root, reach=reach) for name, root in roots.items()}
 
 
 def _iter_starts(graph: ModuleGraph, setting: Words) -> Iterator[Name]:
