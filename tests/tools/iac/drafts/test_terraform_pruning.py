@@ -61,7 +61,12 @@ def call_both_ways(calls, tmp_path):
             folder = tmp_path / kind / "infra"
             for files in trees:
                 commit_files(folder, prepare_files(files))
-            library = KnowledgeBase([KnowledgeSource(folder)], clean=Redactor().clean_text, rules="test")
+            library = KnowledgeBase(
+                [KnowledgeSource(folder)],
+                clean=Redactor().clean_text,
+                rules="test",
+                cache_dir=tmp_path / "cache",
+            )
             yield calls(library).call_tool(name, arguments)
 
     return call_tool
@@ -126,7 +131,10 @@ def test_a_module_that_feeds_the_change_gives_its_output_and_no_resource():
 
 def test_an_old_move_into_an_unchanged_module_keeps_it_skipped():
     files = SHOP | {"prod/moves.tf": "moved {\n  from = module.old\n  to = module.other\n}\n"}
-    assert "module.other" in list_skipped_calls(files, replace_text(files, 'user"\n', 'user"\n  count = 1\n'))
+    edit = files | {
+        "modules/user/main.tf": files["modules/user/main.tf"] + 'resource "aws_eip" "new" { vpc = true }\n'
+    }
+    assert "module.other" in list_skipped_calls(files, edit)
 
 
 def test_a_move_into_an_unchanged_module_is_judged_with_that_module(review_both_ways):

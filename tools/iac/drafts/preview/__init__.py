@@ -9,6 +9,7 @@ from __future__ import annotations
 import time
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import replace
+from itertools import takewhile
 from typing import TYPE_CHECKING
 
 from interlock.core.assessment.model import ChangeFinding
@@ -121,7 +122,9 @@ class TreeComparison:
             if file.path.endswith((".tf", ".tofu", ".hcl"))
         }
         self._target_units: list[UnitComparison] = []
-        pairs = list(prune_pairs(self._tree, self._tree.pairs) if is_review else self._tree.pairs)
+        pruned_pairs = prune_pairs(self._tree, self._tree.pairs if is_review else ())
+        pairs = list(takewhile(lambda _: self._has_time(), pruned_pairs))
+        pairs += self._tree.pairs[len(pairs) :]
         finder = DeployedPairFinder(self._tree, self._deadline)
         batch_end = 1  # the first pair redacts and fetches what the others share
         for number, pair in enumerate(pairs, 1):
