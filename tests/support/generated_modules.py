@@ -32,11 +32,9 @@ def generate_change(seed: int) -> tuple[dict[str, str], dict[str, str]]:
     path = chooser.choice([*list(files)[:7], "prod/main.tf", "prod/main.tf"])
     literal = chooser.choice(list(_LITERAL_PATTERN.finditer(files[path])))
     new_value = chooser.choice(['"changed"', '"changed"', '"text-1"', "terraform.workspace", "var.second"])
-    new_value = (
-        '"changed"'
-        if path.endswith(".tfvars") or "default" in files[path][literal.start() - 10 : literal.start()]
-        else new_value
-    )
+    is_constant = path.endswith(".tfvars") or "default" in files[path][literal.start() - 10 : literal.start()]
+    if is_constant or new_value == literal[0]:
+        new_value = '"changed"'
     return files, {**files, path: files[path][: literal.start()] + new_value + files[path][literal.end() :]}
 
 

@@ -7,6 +7,7 @@ import pytest
 
 from interlock.core.redaction import Redactor
 from interlock.index.code.cache_file import CacheFolder
+from interlock.tools.iac.drafts.preview.secret_fields import find_secret_fields
 from interlock.tools.iac.drafts.preview.targets import ChangedTree
 from interlock.tools.iac.drafts.preview.terraform_pruning import is_pruned, prune_pairs
 from interlock.tools.iac.drafts.review.report import ChangeReview
@@ -111,7 +112,7 @@ def test_only_the_modules_that_a_change_reaches_or_needs_are_evaluated(old, new,
     assert list_skipped_calls(files, replace_text(files, old, new)) == skipped_calls
 
 
-@pytest.mark.parametrize("seed", range(40))
+@pytest.mark.parametrize("seed", SEEDS)
 def test_a_pinned_root_is_evaluated_whole(seed):
     before, after = (
         {path: text.encode() for path, text in pin_modules(files).items()} for files in generate_change(seed)
@@ -157,6 +158,15 @@ def test_a_secret_of_an_unchanged_module_stays_hidden(review_both_ways):
     files = SHOP | {"modules/other/main.tf": SECRET}
     review = review_both_ways(files, replace_text(files, '"orders" {', '"orders" {\n  note = "south-heron"'))
     assert [entry.after for entry in review.preview.effects[0].differences] == ['"(hidden)"']
+
+
+def test_a_sensitive_variable_of_an_unchanged_module_hides_a_copy_of_its_argument():
+    files = replace_text(SHOP, '"south"', '"south-heron"')
+    files["modules/other/main.tf"] = 'variable "name" { sensitive = true }\nlocals { copy = var.name }\n'
+    edit = replace_text(files, '"orders" {', '"orders" {\n  note = "south-heron"')
+    [unit] = compare_texts(files, edit, is_review=True).units
+    assert is_pruned(unit.pair)
+    assert "south-heron" in find_secret_fields(unit).texts
 
 
 def test_an_unchanged_module_that_cannot_be_read_stays_a_gap():
