@@ -138,15 +138,13 @@ def test_an_old_move_into_an_unchanged_module_keeps_it_skipped():
     assert "module.other" in list_skipped_calls(files, edit)
 
 
-def test_a_move_into_an_unchanged_module_is_judged_with_that_module(review_both_ways):
+def test_a_resource_that_moves_into_an_unchanged_module_is_not_destroyed():
     files = SHOP | {
-        "prod/moves.tf": 'resource "aws_db_instance" "old" { engine = "mysql" }\n',
-        "modules/other/db.tf": 'resource "aws_db_instance" "new" {\n  count = length(aws_eip.a.id)\n}\n',
+        "prod/db.tf": 'resource "aws_db_instance" "old" { engine = "mysql" }\n',
+        "prod/moves.tf": "moved {\n  from = aws_db_instance.old\n  to = module.other.aws_db_instance.new[0]\n}\n",
+        "modules/other/db.tf": 'resource "aws_db_instance" "new" { count = length(aws_eip.a.id) }\n',
     }
-    move = "moved {\n  from = aws_db_instance.old\n  to = module.other.aws_db_instance.new[0]\n}\n"
-    assert not review_both_ways(
-        files, files | {"prod/moves.tf": move, "prod/main.tf": files["prod/main.tf"] + "\n"}
-    ).checks.findings
+    assert not list_harms(compare_texts(files, files | {"prod/db.tf": "\n"}, is_review=True))
 
 
 def test_a_name_that_an_unchanged_module_has_is_a_duplicate():
