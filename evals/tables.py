@@ -60,7 +60,8 @@ def render_bench_table(rows: Sequence[Row]) -> str:
     runs = [row for row in rows if row.timings and not row.arguments]
     if not runs:
         return ""
-    return f"\nVersion {runs[-1].version}, on {runs[-1].machine}:\n\n{render_timings(runs[-1].timings)}\n"
+    table = re.sub(r" *\| *", "|", render_timings(runs[-1].timings))
+    return f"\nVersion {runs[-1].version}, on {runs[-1].machine}:\n\n{table}\n"
 
 
 def render_timings(timings: Sequence[Timing]) -> str:

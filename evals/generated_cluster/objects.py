@@ -37,9 +37,7 @@ _PORT = {"name": "http", "port": 8080, "protocol": "TCP"}
 class Cluster(ObjectStore):
     """A generated cluster. `render_log` may be replaced."""
 
-    def __init__(
-        self, pod_count: int, *, has_checkout: bool = True, is_broken: bool = True, version: str = "2.11.0"
-    ) -> None:
+    def __init__(self, pod_count: int) -> None:
         super().__init__()
         self.render_log = render_log
         self._node_count = max(pod_count * 3 // 100, 3)
@@ -51,16 +49,9 @@ class Cluster(ObjectStore):
             self._add_node(number)
         for name in _DAEMONS:
             self._add_daemon_set(name)
-        if has_checkout:
-            age_seconds = 22 * 60 if is_broken else 5 * DAY
-            self.add_deployment(
-                "storefront",
-                "checkout",
-                replicas=3,
-                age_seconds=age_seconds,
-                version=version,
-                is_broken=is_broken,
-            )
+        self.add_deployment(
+            "storefront", "checkout", replicas=3, age_seconds=22 * 60, version="2.11.0", is_broken=True
+        )
         self._add_team_deployments(team_namespaces, pod_count)
         self.sort_objects()
         self.index_namespaces()

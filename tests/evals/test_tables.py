@@ -30,7 +30,7 @@ def build_row(suite, counts=None, **fields):
 
 
 def split_cells(table):
-    return [line[2:-2].split(" | ") for line in table.splitlines()[2:]]
+    return [[cell.strip() for cell in line[1:-1].split("|")] for line in table.splitlines()[2:]]
 
 
 @pytest.mark.parametrize("page", PAGES, ids=lambda page: page.name)

@@ -1,7 +1,4 @@
-"""Stand-ins for Microsoft Entra, Azure Resource Manager and Log Analytics, in a busy company.
-
-`python -m evals run azure` checks their answers against Microsoft's published schemas.
-"""
+"""Stand-ins for Microsoft Entra, Azure Resource Manager and Log Analytics, in a busy company."""
 
 from __future__ import annotations
 
