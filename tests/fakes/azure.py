@@ -1,5 +1,7 @@
 """Stand-ins for Microsoft Entra, Azure Resource Manager and Log Analytics, in a busy company."""
 
+from __future__ import annotations
+
 import json
 import re
 import uuid
