@@ -1,22 +1,20 @@
 """Explains the cause of an alert.
 
-A problem is reported as the cause only if a label or a word of the alert links the alert to the problem.
+A problem is reported as the cause only if a label of the alert links the alert to the problem.
 """
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Mapping
 from dataclasses import replace
 
 from pydantic import JsonValue
 
-from interlock.agent.intake.words import extract_content_words, select_topic_words
 from interlock.agent.investigation.cloud import get_alert_resource
 from interlock.agent.investigation.comparison import SubjectComparison
 from interlock.agent.investigation.diagnosis import CitedProblem, Diagnosis
-from interlock.agent.investigation.names import CONTROLLER_KINDS, parse_object_ref
+from interlock.agent.investigation.names import parse_object_ref
 from interlock.agent.investigation.reader import Reader
-from interlock.agent.investigation.search import contains_word_or_synonym
 from interlock.agent.investigation.suspects import is_only_logged_warning
 from interlock.agent.report import wording
 from interlock.agent.report.cloud import describe_cloud_resource
@@ -26,17 +24,11 @@ from interlock.agent.report.reply import Reply, Statement, drop_none_statements
 from interlock.agent.report.runbooks import fetch_runbook_section
 from interlock.agent.report.subject import Subject
 from interlock.core.text.wording import shorten_with_ellipsis
-from interlock.tools.analysis.diagnose.inputs.scope import NAMESPACE_LABELS, AlertIn, build_diagnosis_scope
-from interlock.tools.analysis.diagnose.problem import Problem
+from interlock.tools.analysis.diagnose.inputs.scope import AlertIn, build_diagnosis_scope
 from interlock.tools.analysis.diagnose.report.suggest import build_alert_query
-from interlock.tools.sources.cloud.model import ALERT_RESOURCE_LABEL
-from interlock.tools.sources.kubernetes.relevance import extract_word_stems
 from interlock.tools.sources.metrics.heartbeats import has_heartbeat_labels
 
-_COMMON_PART_THRESHOLD = 4
-"""A word that is part of this many names, such as `api`, names no workload by itself."""
 _OTHER_PROBLEMS_LEAD = "The checks find problems in"
-_NON_SUBJECT_LABELS = frozenset({"severity", "job", ALERT_RESOURCE_LABEL, *NAMESPACE_LABELS})
 _GRAFANA_ALERT_MEANINGS = {
     "TestAlert": "is a test notification: it shows that alerts arrive",
     "DatasourceNoData": "says that the rule {rule} got no data from its source; it says nothing about what the rule watches",
@@ -55,7 +47,9 @@ def triage_alert(alert_fields: Mapping[str, JsonValue], reader: Reader) -> Reply
     # A shared namespace is not enough to link a problem to an alert about something else, such as a temperature.
     has_known_scope = bool(subject or (namespaces and alert.topic != "other"))
     if not has_known_scope:
-        problems = _find_problems_matching_alert(alert, diagnosis, reader)
+        # An alert without any text, such as `HighErrorRate`, can only be about the cluster as a whole.
+        is_about_cluster = alert.topic != "other" and not (alert.summary or alert.description)
+        problems = problems if is_about_cluster else ()
     if not has_known_scope and (resource_id := get_alert_resource(alert_fields)):
         problems = _find_problems_caused_by_resource(resource_id, diagnosis) or problems
         if not problems and (cloud_reply := describe_cloud_resource(resource_id, reader)):
@@ -125,47 +119,3 @@ def _find_problems_caused_by_resource(resource_id: str, diagnosis: Diagnosis) ->
         and cause.cloud
         and f"{resource_id}/".lower().startswith(f"{cause.cloud.resource_id}/".lower())
     )
-
-
-def _find_problems_matching_alert(
-    alert: AlertIn, diagnosis: Diagnosis, reader: Reader
-) -> tuple[CitedProblem, ...]:
-    """Return the problems whose names or descriptions contain words of the alert.
-
-    This is used for an alert that names no object in the cluster. An alert without topic words gets all
-    ongoing problems, or none if its topic is `other`.
-    """
-    label_text = " ".join(
-        label_value
-        for member in alert.self_and_firing_alerts
-        for key, label_value in member.labels.items()
-        if key not in _NON_SUBJECT_LABELS
-    )
-    alert_words = select_topic_words(
-        extract_content_words(f"{alert.summary} {alert.description}")
-    ) + select_topic_words(extract_content_words(label_text))
-    if not alert_words:
-        # An alert without any text, such as `HighErrorRate`, can only be about the cluster as a whole.
-        return diagnosis.ongoing_problems if alert.topic != "other" else ()
-    names = {ref.name for ref in reader.names.objects if ref.kind in CONTROLLER_KINDS}
-    words = list(dict.fromkeys(alert_words))
-    common_words = [
-        word for word in words if sum(_has_word(name, word) for name in names) >= _COMMON_PART_THRESHOLD
-    ]
-    return tuple(
-        cited for cited in diagnosis.ongoing_problems if _matches_words(cited.problem, words, common_words)
-    )
-
-
-def _matches_words(problem: Problem, words: Sequence[str], common_words: Sequence[str]) -> bool:
-    """Return whether one word is a distinctive part of a name, or two words stand anywhere in the problem."""
-    refs = (problem.subject, *problem.affects, *problem.may_affect)
-    names = " ".join(ref.name for ref in refs)
-    if any(_has_word(names, word) for word in words if word not in common_words):
-        return True
-    whole_text = " ".join((names, *(ref.namespace for ref in refs), problem.summary, problem.quote))
-    return sum(_has_word(whole_text, word) for word in words) >= 2
-
-
-def _has_word(text: str, word: str) -> bool:
-    return contains_word_or_synonym(word, frozenset(extract_word_stems(text)))

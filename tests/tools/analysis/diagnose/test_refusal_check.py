@@ -8,7 +8,7 @@ import pytest
 
 from tests.support.log_examples import WORK, find_log_findings
 from tests.tools.analysis.diagnose.diagnosing import Diagnose
-from tests.tools.analysis.diagnose.incident_examples import POD, served
+from tests.tools.analysis.diagnose.incident_examples import POD
 from tests.tools.analysis.diagnose.scenarios import APP, NS, H, two_nodes
 
 NO_CREDIT = '{"level":50,"provider":"textbird","status":402,"code":"insufficient_credit","reply":"Account balance is too low","msg":"text not sent"}'
@@ -54,14 +54,6 @@ def test_what_a_workload_tells_its_own_clients_is_no_refusal(line: str) -> None:
 
 def test_a_used_up_quota_now_and_then_among_successes_is_no_trouble() -> None:
     assert not find_log_findings(*(QUOTA if place % 40 == 0 else WORK for place in range(200)))
-
-
-def test_the_call_before_names_the_provider(diagnose: Diagnose, tmp_path: Path) -> None:
-    call = 'INFO HTTP Request: GET https://api.sky.test/v2 "HTTP/1.1 429 Too Many Requests"'
-    reason = 'WARNING not updated: {"error":"quota_exceeded"}'
-    told = diagnose(served().log(NS, POD, (2, call), (1.99, reason)).write(tmp_path / "quota"))
-    assert "quota at api.sky.test" in told.data["brief"]
-    assert not told.unverified()
 
 
 @pytest.mark.parametrize(

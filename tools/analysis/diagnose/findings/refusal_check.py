@@ -8,7 +8,6 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass, replace
-from datetime import timedelta
 from itertools import pairwise
 
 from interlock.core.text.linear_regex import LinearRegex, Match, compile_linear
@@ -23,7 +22,7 @@ from interlock.tools.analysis.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.analysis.diagnose.inputs.hosts import HOST_REGEX
 from interlock.tools.analysis.diagnose.inputs.log_line_group import LogLineGroup
 from interlock.tools.analysis.diagnose.log_lines import WorkloadLogLine
-from interlock.tools.analysis.diagnose.model import Finding, Statement
+from interlock.tools.analysis.diagnose.model import Finding
 from interlock.tools.analysis.diagnose.problem import RemedyKind, Symptom
 
 _PROVIDER_FIELD_PATTERN = compile_linear(
@@ -50,7 +49,6 @@ _RESPONSE_TO_CLIENT_PATTERN = compile_linear(
 _REFUSAL_STATUS_PATTERN = compile_linear(r"\b4(?:0[0-3]|10|29)\b")
 _STRING_DELIMITER_PATTERN = compile_linear(r"\\*\"|: '|', '|'[})]|$")
 _SENTENCE_PATTERN = compile_linear(r"\S+ \S+ \S+ \S")
-_MAX_CALL_TO_ERROR_DELAY = timedelta(seconds=5)
 _MIN_REFUSALS, _MAX_QUOTE_LENGTH, _BRACE_LOOKBEHIND = 3, 130, 24
 
 
@@ -131,9 +129,6 @@ def build_provider_refusal_check(
             finding = build_log_finding(
                 context, check_id, "dependency_failure", group, headline, refusal.pattern
             )
-            if not provider and (call := _find_preceding_refused_call(context, line)):
-                provider, call_statement = call
-                finding = finding.with_details(call_statement)
             if (
                 is_persistent
                 and finding.state == "recovered"
@@ -169,34 +164,6 @@ def _extract_provider_name(text: str, refusal_match: Match) -> str:
         if signature_match
         else ""
     )
-
-
-def _find_preceding_refused_call(
-    context: DiagnosisContext, line: WorkloadLogLine
-) -> tuple[str, Statement] | None:
-    """Return the host of the refused call that the pod's HTTP client logged just before this line, and a
-    statement about it.
-
-    Returns None if there is no such call.
-    """
-    if line.workload is None or line.at is None:
-        return None
-    for other_line in reversed(context.lines_by_workload[line.workload]):
-        is_just_before = other_line.at and timedelta(0) <= line.at - other_line.at <= _MAX_CALL_TO_ERROR_DELAY
-        if (
-            is_just_before
-            and other_line.pod == line.pod
-            and other_line is not line
-            and _REFUSAL_STATUS_PATTERN.search(other_line.body)
-        ):
-            status, host_match = (
-                _REFUSAL_STATUS_PATTERN.search(other_line.body),
-                _URL_HOST_PATTERN.search(other_line.body),
-            )
-            if status and host_match and host_match.start() < status.start():
-                text = f"{host_match[1]} answered {status[0]}"
-                return host_match[1], Statement(text, (other_line.build_evidence_call(host_match[1]),))
-    return None
 
 
 def _is_refusal_ongoing(context: DiagnosisContext, group: LogLineGroup, provider: str) -> bool:
