@@ -58,6 +58,7 @@ class ChangeReader:
         can_read_source: Callable[[SourceAccess], bool] = lambda _: False,
         *,
         shows_addresses: bool = False,
+        may_be_undone: bool = True,
     ) -> Change:
         change = build_displayable_change(row, decisions)
         restriction = parse_card_restriction(row.card)
@@ -68,7 +69,7 @@ class ChangeReader:
         args, _ = self._redactor.clean_value(dict(change.args))
         request = parse_stored_request(row.request)
         is_undo = bool(request.undoes) and is_undo_of(self._change_store, request, request.undoes)
-        can_be_undone = change.outcome is not None and change.outcome.can_be_undone
+        can_be_undone = may_be_undone and change.outcome is not None and change.outcome.can_be_undone
         undo_ids = list_undo_chain(self._change_store, row) if can_be_undone else []
         is_undone = len(undo_ids) % 2 == 1
         return replace(

@@ -37,6 +37,7 @@ from interlock.approvals.state.states import State
 from interlock.approvals.state.store import ChangeRow, ChangeStore
 from interlock.core.authorization import authorize
 from interlock.core.clock import format_stored_time
+from interlock.approvals.state.undo_links import list_claimed_originals
 from interlock.core.errors import BadInput, InterlockError, NotFound, PolicyDenied, UnknownName
 from interlock.core.identity import Principal
 from interlock.core.policy.restricted_text import ReaderCheck
@@ -115,17 +116,24 @@ class ChangeViewer(ChangeReader):
         rows = self._change_store.list_changes_in_states(
             states, limit=max(limit, 1), accept=is_listed, conversation=conversation, before=before
         )
+        if not rows:
+            return []
+        decisions_by_id = self._change_store.map_decisions([row.id for row in rows])
+        original_ids = list_claimed_originals(self._change_store, since=rows[-1].requested_at)
         changes: dict[str, Change] = {}
         for row in rows:
             # One invalid row must not hide the other rows.
             with suppress(BadInput, UnknownName, NotFound):
-                current_row, decisions = self._change_store.follow_join(row.id)
+                current_row, decisions = (
+                    self._change_store.get(row.joined_id) if row.joined_id else (row, decisions_by_id[row.id])
+                )
                 if current_row.id == row.id or is_visible(current_row):
                     changes[current_row.id] = self._build_redacted_change(
                         current_row,
                         decisions,
                         partial(_can_read_card_source, effective_policy, principal),
                         shows_addresses=is_private_view(principal),
+                        may_be_undone=bool(row.joined_id) or row.id in original_ids,
                     )
         return [
             self.hide_foreign_ids(self.reveal_reason(change, [principal]), [principal])

@@ -161,8 +161,7 @@ class IncidentClient:
         # The reader's alerts may have ended while others still fire.
         stored_states = () if "resolved" in states else states
         while page := self.incidents.list(states=stored_states, limit=_PAGE_SIZE, before=before, words=words):
-            views = filter(None, map(viewer.restrict_incident, page))
-            yield from (view for view in views if not states or view.state in states)
+            yield from filter(None, (viewer.restrict_incident(row, states=states) for row in page))
             if len(page) < _PAGE_SIZE:
                 return
             before = page[-1].id

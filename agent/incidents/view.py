@@ -8,7 +8,7 @@ built from its own alerts, so it does not show whether there are others.
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Collection, Mapping, Sequence
 from dataclasses import dataclass, replace
 from functools import cache, cached_property, partial
 from typing import Self
@@ -87,11 +87,14 @@ class IncidentViewer:
         return cls(runtime, reader, partial(can_all_see_call_results, runtime, [reader]), can_read_namespace)
 
     def restrict_incident(
-        self, incident: Incident, findings: Sequence[Turn] | None = None
+        self, incident: Incident, findings: Sequence[Turn] | None = None, *, states: Collection[str] = ()
     ) -> Incident | None:
-        """Return the reader's view of a stored incident or its summary, or None. `findings` saves a query."""
+        """Return the reader's view of a stored incident or its summary. `findings` saves a query.
+
+        Return None if the reader may see none of it, or sees it in none of the `states`.
+        """
         view = self._restrict_alerts(incident)
-        if view is None:
+        if view is None or (states and view.state not in states):
             return None
         if findings is None:
             findings = list_findings(self.runtime, incident, self._settings.principal)

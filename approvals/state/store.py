@@ -481,6 +481,15 @@ class ChangeStore:
         row, decisions = self.get(change_id)
         return self.get(row.joined_id) if row.joined_id else (row, decisions)
 
+    def map_decisions(self, change_ids: Collection[str]) -> dict[str, list[SignedDecision]]:
+        """Return the decisions of many changes from one query. They are not verified."""
+        decisions_by_id: dict[str, list[SignedDecision]] = {change_id: [] for change_id in change_ids}
+        query = select(decision).where(decision.c.change.in_(change_ids)).order_by(decision.c.id)
+        with self.store.read() as connection:
+            for row in connection.execute(query):
+                decisions_by_id[row.change].append(SignedDecision(bytes(row.body), row.signature))
+        return decisions_by_id
+
     def list_changes_in_states(
         self,
         states: Collection[State],

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 from contextlib import suppress
+from datetime import datetime
 
 from pydantic import JsonValue
 from sqlalchemy import Text, cast, select
@@ -41,6 +42,17 @@ def find_undone_change(change_store: ChangeStore, request: ChangeRequest, cluste
         if has_same_action and is_undo_of(change_store, request, row.id):
             return str(row.id)
     return ""
+
+
+def list_claimed_originals(change_store: ChangeStore, since: datetime) -> set[str]:
+    """Return the ids that finished changes claim to undo. No other change of that time has an undo chain."""
+    query = select(change.c.request).where(
+        change.c.state == "SUCCEEDED",
+        change.c.requested_at >= format_stored_time(since),
+        cast(change.c.request, Text).contains('"undoes"'),
+    )
+    with change_store.store.read() as connection:
+        return {view_json(request).get_text("undoes") for request in connection.scalars(query)}
 
 
 def list_undo_chain(change_store: ChangeStore, row: ChangeRow) -> list[str]:

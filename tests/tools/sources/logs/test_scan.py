@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from dataclasses import replace
-from datetime import UTC, datetime
+from datetime import UTC, datetime, timedelta
 from pathlib import Path
 
 import pytest
@@ -96,3 +96,17 @@ def test_lines_that_are_only_counted_are_the_same_as_lines_that_are_read(
         wanted.no_namespace_count,
     )
     assert found.lines == wanted.lines
+
+
+@pytest.mark.parametrize("end_minutes", [110, 61, 20])
+def test_blocks_after_the_window_count_as_if_they_were_read(tmp_path, end_minutes):
+    file, first_time = tmp_path / "long.log", minutes_ago(120)
+    times = [first_time + timedelta(seconds=number * 0.8) for number in range(9_000)]
+    file.write_text("".join(f"{at:%Y-%m-%dT%H:%M:%S.%fZ} INFO {'served ' * 90}\n" for at in times))
+    end = minutes_ago(end_minutes)
+    store = open_store("x", LogSourceSettings(kind="files", paths=[str(file)], seconds=300), {})
+    page = store.search(LogQuery(end=end, limit=50))
+    early_times = [at for at in times if at <= end]
+    assert [line.at for line in page.lines] == early_times[-50:]
+    assert (page.total, page.outside_window_count) == (len(early_times), len(times) - len(early_times))
+    assert page.newest_outside_window == times[-1]
