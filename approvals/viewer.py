@@ -35,9 +35,9 @@ from interlock.approvals.state.night_approvals import list_night_approvals
 from interlock.approvals.state.proposal import parse_and_verify_proposal, parse_stored_request
 from interlock.approvals.state.states import State
 from interlock.approvals.state.store import ChangeRow, ChangeStore
+from interlock.approvals.state.undo_links import list_claimed_originals
 from interlock.core.authorization import authorize
 from interlock.core.clock import format_stored_time
-from interlock.approvals.state.undo_links import list_claimed_originals
 from interlock.core.errors import BadInput, InterlockError, NotFound, PolicyDenied, UnknownName
 from interlock.core.identity import Principal
 from interlock.core.policy.restricted_text import ReaderCheck

@@ -13,7 +13,7 @@ The workflow and the executor decide which transitions are permitted.
 from __future__ import annotations
 
 import json
-from collections.abc import Callable, Collection, Iterator, Mapping
+from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from dataclasses import dataclass, field, replace
 from datetime import datetime
@@ -481,13 +481,14 @@ class ChangeStore:
         row, decisions = self.get(change_id)
         return self.get(row.joined_id) if row.joined_id else (row, decisions)
 
-    def map_decisions(self, change_ids: Collection[str]) -> dict[str, list[SignedDecision]]:
-        """Return the decisions of many changes from one query. They are not verified."""
+    def map_decisions(self, change_ids: Sequence[str]) -> dict[str, list[SignedDecision]]:
+        """Return the decisions of many changes from few queries. They are not verified."""
         decisions_by_id: dict[str, list[SignedDecision]] = {change_id: [] for change_id in change_ids}
-        query = select(decision).where(decision.c.change.in_(change_ids)).order_by(decision.c.id)
         with self.store.read() as connection:
-            for row in connection.execute(query):
-                decisions_by_id[row.change].append(SignedDecision(bytes(row.body), row.signature))
+            for start in range(0, len(change_ids), _PAGE_SIZE):
+                query = select(decision).where(decision.c.change.in_(change_ids[start : start + _PAGE_SIZE]))
+                for row in connection.execute(query.order_by(decision.c.id)):
+                    decisions_by_id[row.change].append(SignedDecision(bytes(row.body), row.signature))
         return decisions_by_id
 
     def list_changes_in_states(

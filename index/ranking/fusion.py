@@ -27,7 +27,7 @@ PHRASE_WEIGHT = 0.5
 MIN_SIMILARITY = 0.2  # two texts about different things have a cosine of 0.1 to 0.2
 # For words alone, this is the highest threshold that rejects no development query. With embeddings, it is
 # halfway between the weakest development query and the strongest of the unrelated questions that may be used
-# for tuning (evals/abstention).
+# for tuning.
 MIN_LEXICAL_SCORE_RATIO = 1.4
 MIN_HYBRID_SCORE_RATIO = 3.0
 
