@@ -160,6 +160,7 @@ def test_a_change_is_the_documented_object_at_every_stage(
             "left_by",
             "undoes",
             "undone_by",
+            "redone_by",
         }
         assert {*document, *optional_fields} == {*schema["properties"]}
     card = schema["properties"]["card"]["oneOf"][1]
