@@ -216,8 +216,13 @@ def _run_in_sandbox(job: _Job, root: Path, memory_mb: int) -> Finished:
         )
         return run(
             [str(part) if isinstance(part, Path) else move_to_scratch(part, scratch) for part in job.argv],
-            # Go collects its garbage early enough only if it knows the limit.
-            environment={"GOMAXPROCS": "2", "GOMEMLIMIT": f"{memory_mb // 2}MiB", **job.variables},
+            # Go collects its garbage early enough only if it knows the limit. Far below that, it need not.
+            environment={
+                "GOMAXPROCS": "2",
+                "GOGC": "400",
+                "GOMEMLIMIT": f"{memory_mb // 2}MiB",
+                **job.variables,
+            },
             sandbox=sandbox,
             cwd=root,
             given=job.stdin.encode(),

@@ -102,7 +102,6 @@ def _run_until_accepted(console_input: ConsoleInput, *, vary: bool) -> tuple[Jso
                 argv,
                 files,
                 stdin="local.interlock_all\n",
-                variables={"GOGC": "400"},  # Go's usual collections take a quarter of such a short run
                 error_marker="Error: ",
             )
         except ProgramFailed as error:
