@@ -30,35 +30,22 @@ def prune_pairs(
     """Yield the pairs without their unreached calls. The resources of `resource_types` stay in every module."""
     reaches: dict[object, Reach | None] = {}
     for pair in pairs:
-        if not isinstance(pair.before, TerraformRoot) or not isinstance(pair.after, TerraformRoot):
-            yield pair
-            continue
+        is_plain_edit = pair.before and pair.after and pair.before.paths == pair.after.paths
         # A variable file that stays the same reaches nothing, so the environments of a root share a result.
-        edit = (
-            pair.before.folder,
-            pair.after.folder,
-            pair.changed_paths,
-            pair.before.paths ^ pair.after.paths,
-        )
+        edit = (pair.target.deployer, pair.target.folder, pair.changed_paths) if is_plain_edit else pair
         if edit not in reaches:
-            reaches[edit] = _find_edit_reach(
-                tree, pair.before, pair.after, pair.changed_paths, resource_types
-            )
+            reaches[edit] = _find_edit_reach(tree, pair, resource_types)
         yield _set_reach(pair, reaches[edit])
 
 
-def _find_edit_reach(
-    tree: ChangedTree,
-    before: TerraformRoot,
-    after: TerraformRoot,
-    paths: frozenset[str],
-    resource_types: Collection[str],
-) -> Reach | None:
-    if not paths <= before.paths | after.paths:
+def _find_edit_reach(tree: ChangedTree, pair: TargetPair, resource_types: Collection[str]) -> Reach | None:
+    if not isinstance(pair.before, TerraformRoot) or not isinstance(pair.after, TerraformRoot):
+        return None
+    if not pair.changed_paths <= pair.before.paths | pair.after.paths:
         return None  # the code does not say who reads such a file
     try:
-        old_graph = before.build_graph(tree.base.files)
-        new_graph = after.build_graph(tree.head.files)
+        old_graph = pair.before.build_graph(tree.base.files)
+        new_graph = pair.after.build_graph(tree.head.files)
     except BadInput:  # the evaluation reports it
         return None
     edited_names = {
@@ -69,7 +56,7 @@ def _find_edit_reach(
     graphs = (old_graph, new_graph)
     starts = edited_names.union(*(_iter_code_readers(graph, tree) for graph in graphs))
     starts.update(name for name in new_graph.definitions if name[1].partition(".")[0] in resource_types)
-    anchors = [name for graph in graphs for name in _iter_anchors(graph, paths, edited_names)]
+    anchors = [name for graph in graphs for name in _iter_anchors(graph, pair, edited_names)]
     return find_reach(graphs, starts, anchors)
 
 
@@ -129,18 +116,14 @@ def _iter_code_readers(graph: ModuleGraph, tree: ChangedTree) -> Iterator[Name]:
             yield name
 
 
-def _iter_anchors(
-    graph: ModuleGraph, paths: Collection[str], edited_names: Collection[Name]
-) -> Iterator[Name]:
+def _iter_anchors(graph: ModuleGraph, pair: TargetPair, edited_names: set[Name]) -> Iterator[Name]:
     """Yield what can be secret, and the namesakes of edited code, whose difference names no module."""
-    edited_addresses = {
-        name[1]
-        for name in edited_names
-        if any(definition.path in paths for definition in graph.definitions.get(name, ()))
+    addresses = {
+        address
+        for calls, address in edited_names & graph.definitions.keys()
+        if any(definition.path in pair.changed_paths for definition in graph.definitions[calls, address])
     }
-    edited_addresses = {address for address in edited_addresses if address and not address.startswith("var.")}
     for (calls, address), definitions in graph.definitions.items():
-        if address in edited_addresses or any(
-            can_define_secret(address, definition.block) for definition in definitions
-        ):
+        is_namesake = address in addresses and address and not address.startswith("var.")
+        if is_namesake or any(can_define_secret(address, definition.block) for definition in definitions):
             yield calls, address

@@ -35,6 +35,7 @@ _DEFAULT_MEMORY_MB = 450
 _MIN_MEMORY_MB = 300
 _MAX_ADDRESS_BYTES = 16_000_000_000
 """Go reserves far more addresses than it uses."""
+_GO_VARIABLES = {"GOMAXPROCS": "2", "GOGC": "400"}
 _TIMEOUT_SECONDS = 30.0
 _MAX_OUTPUT_BYTES = 20_000_000
 _MAX_REASON_CHARS = 240
@@ -217,12 +218,7 @@ def _run_in_sandbox(job: _Job, root: Path, memory_mb: int) -> Finished:
         return run(
             [str(part) if isinstance(part, Path) else move_to_scratch(part, scratch) for part in job.argv],
             # Go collects its garbage early enough only if it knows the limit. Far below that, it need not.
-            environment={
-                "GOMAXPROCS": "2",
-                "GOGC": "400",
-                "GOMEMLIMIT": f"{memory_mb // 2}MiB",
-                **job.variables,
-            },
+            environment={**_GO_VARIABLES, "GOMEMLIMIT": f"{memory_mb // 2}MiB", **job.variables},
             sandbox=sandbox,
             cwd=root,
             given=job.stdin.encode(),
