@@ -109,7 +109,7 @@ class Seat:
 
 def _compute_cents(usage: Usage) -> float:
     """Apply Claude Sonnet's prices. Every new token counts as written to the cache."""
-    return ((usage.input - usage.cached) * 250 + usage.cached * 20 + usage.output * 1000) / 1e6
+    return float((usage.input - usage.cached) * 250 + usage.cached * 20 + usage.output * 1000) / 1e6
 
 
 def _describe_tools(request: Json) -> Iterator[str]:

@@ -82,7 +82,7 @@ def _copy_rows(connection: Connection, column: Column[str], old_id: str, new_ids
     connection.execute(column.table.insert(), copies)
 
 
-def _copy_row(cells: Iterable[tuple[str, Any]], old_id: str, new_id: str, age: timedelta) -> dict[str, Any]:
+def _copy_row(cells: Iterable[tuple[Any, Any]], old_id: str, new_id: str, age: timedelta) -> dict[str, Any]:
     row: dict[str, Any] = {}
     for name, cell in cells:
         if name == "id" and isinstance(cell, int):
