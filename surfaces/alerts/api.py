@@ -68,38 +68,36 @@ class AlertsApi:
             return await self._handle_alert_webhook(request, sender)
 
         @routes.get("/incidents", summary="List the incidents that you may see")
-        async def incidents(
+        def incidents(
             request: Request,
             state: Annotated[list[AlertStatus] | None, Query()] = None,
             limit: Annotated[int, Query(ge=1, le=500)] = 50,
         ) -> dict[str, JsonValue]:
-            principal = (await self._require_caller_with_scope(request, "read")).principal
-            visible_incidents = await run_in_threadpool(
-                self._client.list, principal, states=state or (), limit=limit
-            )
+            principal = self._require_caller_with_scope(request, "read").principal
+            visible_incidents = self._client.list(principal, states=state or (), limit=limit)
             return {"incidents": [visible_incident.to_json() for visible_incident in visible_incidents]}
 
         @routes.get("/incidents/{id}", summary="Get one incident: the brief, its alerts and its timeline")
-        async def incident(id: str, request: Request) -> dict[str, JsonValue]:
-            principal = (await self._require_caller_with_scope(request, "read")).principal
-            return (await run_in_threadpool(self._client.get, principal, id)).to_detailed_json()
+        def incident(id: str, request: Request) -> dict[str, JsonValue]:
+            principal = self._require_caller_with_scope(request, "read").principal
+            return self._client.get(principal, id).to_detailed_json()
 
         @routes.get("/incidents/{id}/postmortem", summary="Get the postmortem of an incident")
-        async def postmortem(id: str, request: Request) -> dict[str, JsonValue]:
-            principal = (await self._require_caller_with_scope(request, "read")).principal
-            return (await run_in_threadpool(self._client.build_postmortem, principal, id)).to_json()
+        def postmortem(id: str, request: Request) -> dict[str, JsonValue]:
+            principal = self._require_caller_with_scope(request, "read").principal
+            return self._client.build_postmortem(principal, id).to_json()
 
         return routes
 
-    async def _require_caller_with_scope(self, request: Request, scope: str) -> Caller:
-        caller = await run_in_threadpool(self._authenticator.authenticate_request, request)
+    def _require_caller_with_scope(self, request: Request, scope: str) -> Caller:
+        caller = self._authenticator.authenticate_request(request)
         if not caller.has_scope(scope):
             raise PolicyDenied(f"this token is not good for {scope}", rule="token-scope")
         return caller
 
     async def _handle_alert_webhook(self, request: Request, sender: str) -> Response:
         try:
-            caller = await self._require_caller_with_scope(request, ALERTS_SCOPE)
+            caller = await run_in_threadpool(self._require_caller_with_scope, request, ALERTS_SCOPE)
             body = await request.body()
             return await run_in_threadpool(self._parse_and_store_alerts, body, sender, caller)
         except ClientDisconnect:  # the client disconnected, or the middleware rejected an oversized body

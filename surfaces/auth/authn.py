@@ -54,15 +54,6 @@ class Caller:
         return ALL_SCOPES in self.scopes or scope in self.scopes
 
 
-def require_read_scope(caller: Caller) -> None:
-    """Require that the caller has the scope `read`.
-
-    Raises PolicyDenied if the token lacks that scope.
-    """
-    if not caller.has_scope("read"):
-        raise PolicyDenied("this token is not good for reading", rule="token-scope")
-
-
 class Authenticator:
     """Authenticates requests with the configured methods."""
 
@@ -105,6 +96,13 @@ class Authenticator:
         self._supplied_tokens = supplied_tokens
         self._on_claims = on_claims
         self._oauth_scope_names = oauth_scope_names or {}
+
+    def authenticate_reader(self, request: Request) -> Caller:
+        """Authenticate a request that reads. Raises PolicyDenied if the token lacks the scope `read`."""
+        caller = self.authenticate_request(request)
+        if not caller.has_scope("read"):
+            raise PolicyDenied("this token is not good for reading", rule="token-scope")
+        return caller
 
     def authenticate_request(self, request: Request) -> Caller:
         """Authenticate a request and return its caller.

@@ -20,7 +20,6 @@ from typing import Any
 
 from fastapi import APIRouter, Request
 from fastapi.responses import RedirectResponse, Response
-from starlette.concurrency import run_in_threadpool
 
 from interlock.core.clock import Clock
 from interlock.core.connections.endpoint import is_https_url
@@ -80,19 +79,19 @@ class Login:
         routes.add_api_route("/login/callback", self.handle_login_callback, methods=["GET"])
         return routes
 
-    async def start_login(self, request: Request, back: str = "/", fresh: bool = False) -> Response:
+    def start_login(self, request: Request, back: str = "/", fresh: bool = False) -> Response:
         """Redirect the browser to the identity provider.
 
         With `fresh`, the provider must authenticate the user again.
         """
-        response = await self._redirect_to_identity_provider(sanitize_return_path(back), fresh)
+        response = self._redirect_to_identity_provider(sanitize_return_path(back), fresh)
         # A browser sends the oldest cookie first, and a proxy refuses a request with too many.
         earlier_cookies = [name for name in request.cookies if _LOGIN_COOKIE_PATTERN.fullmatch(name)]
         for name in earlier_cookies[: 1 - _MAX_LOGIN_COOKIES]:
             response.delete_cookie(name, path="/login")
         return response
 
-    async def _redirect_to_identity_provider(
+    def _redirect_to_identity_provider(
         self, return_path: str, force_login: bool, scope: str = ""
     ) -> Response:
         state, nonce, verifier = (secrets.token_urlsafe(32) for _ in range(3))
@@ -107,9 +106,7 @@ class Login:
             "max_age": str(_DECISION_MAX_AGE if return_path.startswith("/changes/") else _READING_MAX_AGE),
             **({"prompt": "login", "max_age": "0"} if force_login else {}),
         }
-        authorization_url, scope = await run_in_threadpool(
-            self._server.build_authorization_url, parameters, scope
-        )
+        authorization_url, scope = self._server.build_authorization_url(parameters, scope)
         response = RedirectResponse(authorization_url, 303)
         login_state = {
             "state": state,
@@ -121,7 +118,7 @@ class Login:
         self._set_login_cookie(response, {**login_state, "fresh": "yes" if force_login else ""})
         return response
 
-    async def handle_login_callback(
+    def handle_login_callback(
         self, request: Request, state: str = "", code: str = "", error: str = ""
     ) -> Response:
         """Handle the browser's return from the identity provider.
@@ -139,20 +136,18 @@ class Login:
                 and not self._settings.scopes
             ):
                 # A provider may advertise scopes that some of its clients are not allowed to request.
-                return await self._redirect_to_identity_provider(
+                return self._redirect_to_identity_provider(
                     return_path, bool(pending_login.get("fresh")), MINIMAL_SCOPE
                 )
-            claims = await self._exchange_code_for_verified_claims(pending_login, code, error)
+            claims = self._exchange_code_for_verified_claims(pending_login, code, error)
         except Unauthenticated as failure:
-            await run_in_threadpool(self._signins.record_failure, "login", failure.message)
+            self._signins.record_failure("login", failure.message)
             raise
         principal = self._people.resolve_principal(claims.to_principal("web")).principal
-        await run_in_threadpool(
-            lambda: self._signins.record_success(principal.id, method="login", acr=claims.acr)
-        )
-        await run_in_threadpool(self._on_id_token, claims)
+        self._signins.record_success(principal.id, method="login", acr=claims.acr)
+        self._on_id_token(claims)
         response = RedirectResponse(return_path, 303)
-        cookie = await run_in_threadpool(self._sessions.create_login_cookie, claims)
+        cookie = self._sessions.create_login_cookie(claims)
         self._set_cookie(response, SESSION_COOKIE, cookie, self._sessions.lifetime, path="/")
         self._set_login_cookie(response, {"state": state, "back": return_path})
         return response
@@ -163,7 +158,7 @@ class Login:
             raise Unauthenticated("this login was not begun here")
         return pending_login
 
-    async def _exchange_code_for_verified_claims(
+    def _exchange_code_for_verified_claims(
         self, pending_login: dict[str, Any], code: str, error: str
     ) -> Claims:
         if error == "invalid_scope":
@@ -174,10 +169,8 @@ class Login:
         if error or not code:
             raise Unauthenticated("the identity provider did not sign you in")
         verifier = str(pending_login["verifier"])
-        id_token = await run_in_threadpool(
-            self._server.exchange_code_for_id_token, code, verifier, self._redirect_uri
-        )
-        claims = await run_in_threadpool(self._issuer.verify_token, id_token)
+        id_token = self._server.exchange_code_for_id_token(code, verifier, self._redirect_uri)
+        claims = self._issuer.verify_token(id_token)
         if claims.raw.get("nonce") != pending_login["nonce"]:
             raise Unauthenticated("the identity provider answered another login")
         return claims

@@ -26,7 +26,7 @@ from interlock.agent.runtime import Runtime
 from interlock.core.errors import Forbidden, InterlockError, NotFound
 from interlock.core.messaging.outbox import Outbox, StoredAnswerEvent, StoredEvent
 from interlock.core.store.evidence import EvidenceStore
-from interlock.surfaces.auth.authn import Authenticator, Caller, require_read_scope
+from interlock.surfaces.auth.authn import Authenticator, Caller
 from interlock.surfaces.error_responses import build_error_body
 from interlock.surfaces.event_sanitizer import sanitize_answer, sanitize_event
 from interlock.surfaces.http.event_stream import SSE_MEDIA_TYPE
@@ -103,7 +103,7 @@ class Api:
             idempotency_key: IdempotencyKey = "",
             prefer: _Preferences = (),
         ) -> Response:
-            caller = await self._authenticate_request(request)
+            caller = await run_in_threadpool(self._authenticator.authenticate_reader, request)
             question = Question(
                 body.question,
                 caller.principal,
@@ -121,7 +121,7 @@ class Api:
             idempotency_key: IdempotencyKey = "",
             prefer: _Preferences = (),
         ) -> Response:
-            caller = await self._authenticate_request(request)
+            caller = await run_in_threadpool(self._authenticator.authenticate_reader, request)
             alert = parse_alert_document(alerted.alert)
             question = Question(
                 alerted.text,
@@ -133,22 +133,20 @@ class Api:
             return await self._respond_to_question(request, caller, question, idempotency_key, prefer)
 
         @routes.get("/evidence/{handle}", summary="Read more of your own evidence")
-        async def evidence(handle: str, request: Request, offset: int = 0) -> dict[str, JsonValue]:
-            caller = await self._authenticate_request(request)
-            require_read_scope(caller)
-            return await run_in_threadpool(self._read_evidence_page, handle, caller, offset)
+        def evidence(handle: str, request: Request, offset: int = 0) -> dict[str, JsonValue]:
+            caller = self._authenticator.authenticate_reader(request)
+            return self._read_evidence_page(handle, caller, offset)
 
         @routes.get("/conversations/{name}/events", summary="List the events of one of your conversations")
-        async def events(
+        def events(
             name: str, request: Request, after: Annotated[int, Query(ge=0)] = 0
         ) -> dict[str, JsonValue]:
-            caller = await self._authenticate_request(request)
-            require_read_scope(caller)
-            return await run_in_threadpool(self._list_conversation_events, name, caller, after)
+            caller = self._authenticator.authenticate_reader(request)
+            return self._list_conversation_events(name, caller, after)
 
         @routes.get("/whoami", summary="Show who you are authenticated as")
-        async def whoami(request: Request) -> dict[str, JsonValue]:
-            caller = await self._authenticate_request(request)
+        def whoami(request: Request) -> dict[str, JsonValue]:
+            caller = self._authenticator.authenticate_request(request)
             return {
                 "principal": caller.principal.id,
                 "came_by": caller.identity.alias,
@@ -160,14 +158,9 @@ class Api:
         UploadRoutes(self._runtime, self._authenticator, self._questions).add_routes(routes)
         return routes
 
-    async def _authenticate_request(self, request: Request) -> Caller:
-        """Authenticate the caller. This runs in a worker thread, because keys may have to be fetched."""
-        return await run_in_threadpool(self._authenticator.authenticate_request, request)
-
     async def _respond_to_question(
         self, request: Request, caller: Caller, question: Question, key: str, preferences: tuple[str, ...]
     ) -> Response:
-        require_read_scope(caller)
         if any(map(_ASYNC_PATTERN.search, preferences)):
             return await run_in_threadpool(self._status_routes.respond_with_id, caller, question, key)
         if SSE_MEDIA_TYPE in request.headers.get("accept", ""):

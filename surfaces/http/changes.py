@@ -12,12 +12,10 @@ workflow decide what is allowed.
 
 from __future__ import annotations
 
-from collections.abc import Callable
 from typing import Annotated, Literal
 
 from fastapi import APIRouter, Query, Request, Response
 from pydantic import BaseModel, ConfigDict, Field, JsonValue
-from starlette.concurrency import run_in_threadpool
 
 from interlock.approvals.state.changes import Change
 from interlock.approvals.state.decisions import Approver
@@ -114,122 +112,105 @@ class ChangesApi:
 
     def _add_request_and_read_routes(self, routes: APIRouter) -> None:
         @routes.post("/changes", status_code=201, summary="Request a change")
-        async def request_change(body: Requested, request: Request) -> JsonBody:
-            caller = await self._authenticate_with_scope(request, "request")
-            return await run_in_threadpool(self._submit_change_request, caller, body)
+        def request_change(body: Requested, request: Request) -> JsonBody:
+            caller = self._authenticate_with_scope(request, "request")
+            return self._submit_change_request(caller, body)
 
         @routes.get("/changes", summary="List the changes that you may see, newest first")
-        async def changes(
+        def changes(
             request: Request,
             state: Annotated[list[State] | None, Query()] = None,
             limit: Annotated[int, Query(ge=1, le=200)] = 50,
         ) -> JsonBody:
-            caller = await self._authenticate_with_scope(request, "read")
+            caller = self._authenticate_with_scope(request, "read")
             change_client = self._backends.require_change_client()
-            visible_changes = await run_in_threadpool(
-                change_client.list_visible_changes, caller.principal, states=state or (), limit=limit
+            visible_changes = change_client.list_visible_changes(
+                caller.principal, states=state or (), limit=limit
             )
             return {
                 "changes": [self._serialize_change(listed_change) for listed_change in visible_changes],
-                "halted": await self._read_halt_reason(),
+                "halted": self._read_halt_reason(),
             }
 
         @routes.get("/changes/{name}", summary="Get one change")
-        async def change(name: str, request: Request, response: Response) -> JsonBody:
-            caller = await self._authenticate_with_scope(request, "read")
-            stored_change = await run_in_threadpool(
-                self._backends.require_change_client().get, caller.principal, name
-            )
+        def change(name: str, request: Request, response: Response) -> JsonBody:
+            caller = self._authenticate_with_scope(request, "read")
+            stored_change = self._backends.require_change_client().get(caller.principal, name)
             self._add_csrf_token_header(request, response, build_change_csrf_subject(stored_change))
             return self._serialize_change(stored_change)
 
         @routes.get("/changes/{name}/history", summary="Get the history of a change")
-        async def history(name: str, request: Request) -> JsonBody:
-            caller = await self._authenticate_with_scope(request, "read")
-            return {
-                "history": [
-                    *await run_in_threadpool(
-                        self._backends.require_change_client().get_change_history, caller.principal, name
-                    )
-                ]
-            }
+        def history(name: str, request: Request) -> JsonBody:
+            caller = self._authenticate_with_scope(request, "read")
+            change_client = self._backends.require_change_client()
+            return {"history": [*change_client.get_change_history(caller.principal, name)]}
 
     def _add_decision_routes(self, routes: APIRouter) -> None:
         @routes.post("/changes/{name}/decisions", summary="Approve or deny a proposal")
-        async def decide(name: str, body: Decided, request: Request) -> JsonBody:
-            caller, workflow = (
-                await self._authenticate_approver(request, f"{name} {body.digest}"),
-                self._backends.require_approval_workflow(),
-            )
-            return await self._run_and_serialize_change(
-                lambda: workflow.submit_decision(caller, name, body.digest, body.verdict, body.reason)
+        def decide(name: str, body: Decided, request: Request) -> JsonBody:
+            caller = self._authenticate_approver(request, f"{name} {body.digest}")
+            workflow = self._backends.require_approval_workflow()
+            return self._serialize_change(
+                workflow.submit_decision(caller, name, body.digest, body.verdict, body.reason)
             )
 
         @routes.post("/changes/{name}/revoke", summary="Cancel a change")
-        async def revoke(name: str, body: Because, request: Request) -> JsonBody:
-            caller, workflow = (
-                await self._authenticate_with_scope(request, "request"),
-                self._backends.require_approval_workflow(),
-            )
-            await self._require_change_csrf_token(name, request, caller)
-            return await self._run_and_serialize_change(
-                lambda: workflow.revoke_change(caller.identity, name, body.reason)
-            )
+        def revoke(name: str, body: Because, request: Request) -> JsonBody:
+            caller = self._authenticate_with_scope(request, "request")
+            workflow = self._backends.require_approval_workflow()
+            self._require_change_csrf_token(name, request, caller)
+            return self._serialize_change(workflow.revoke_change(caller.identity, name, body.reason))
 
         @routes.post("/changes/{name}/settle", summary="Record the outcome of a lost execution")
-        async def settle(name: str, body: Settled, request: Request) -> JsonBody:
-            caller, workflow = (
-                await self._authenticate_with_scope(request, "decide"),
-                self._backends.require_approval_workflow(),
-            )
-            await self._require_change_csrf_token(name, request, caller)
+        def settle(name: str, body: Settled, request: Request) -> JsonBody:
+            caller = self._authenticate_with_scope(request, "decide")
+            workflow = self._backends.require_approval_workflow()
+            self._require_change_csrf_token(name, request, caller)
             approver = require_approver(caller)
-            return await self._run_and_serialize_change(
-                lambda: workflow.resolve_outcome_manually(
-                    approver, name, applied=body.applied, reason=body.reason
-                )
+            return self._serialize_change(
+                workflow.resolve_outcome_manually(approver, name, applied=body.applied, reason=body.reason)
             )
 
         @routes.post("/changes/{name}/review", summary="Review a change that its requester approved alone")
-        async def review(name: str, body: Reviewed, request: Request) -> JsonBody:
-            caller = await self._authenticate_with_scope(request, "decide")
+        def review(name: str, body: Reviewed, request: Request) -> JsonBody:
+            caller = self._authenticate_with_scope(request, "decide")
             workflow = self._backends.require_approval_workflow()
-            await self._require_change_csrf_token(name, request, caller)
+            self._require_change_csrf_token(name, request, caller)
             reviewer = require_approver(caller)
-            return await self._run_and_serialize_change(
-                lambda: workflow.review_night_approval(reviewer, name, body.verdict, body.reason)
+            return self._serialize_change(
+                workflow.review_night_approval(reviewer, name, body.verdict, body.reason)
             )
 
     def _add_halt_routes(self, routes: APIRouter) -> None:
         @routes.get("/halt", summary="Show whether changes are halted, and why")
-        async def halted(request: Request, response: Response) -> JsonBody:
-            await self._authenticate_with_scope(request, "read")
+        def halted(request: Request, response: Response) -> JsonBody:
+            self._authenticate_with_scope(request, "read")
             self._add_csrf_token_header(request, response, HALT_CSRF_SUBJECT)
-            return {"halted": await self._read_halt_reason()}
+            return {"halted": self._read_halt_reason()}
 
         @routes.post("/halt", summary="Halt all changes")
-        async def halt(body: Because, request: Request) -> JsonBody:
-            caller = await self._authenticate_with_scope(request, "request")
+        def halt(body: Because, request: Request) -> JsonBody:
+            caller = self._authenticate_with_scope(request, "request")
             self._require_session_csrf_token(request, caller, HALT_CSRF_SUBJECT)
             workflow = self._backends.require_approval_workflow()
-            await run_in_threadpool(require_permission_to_halt, self._auth, caller)
-            await run_in_threadpool(workflow.halt_all_changes, caller.principal, body.reason)
-            return {"halted": await self._read_halt_reason()}
+            require_permission_to_halt(self._auth, caller)
+            workflow.halt_all_changes(caller.principal, body.reason)
+            return {"halted": self._read_halt_reason()}
 
         @routes.post("/resume", summary="Resume changes after a halt")
-        async def resume(body: Because, request: Request) -> JsonBody:
-            caller = await self._authenticate_approver(request, HALT_CSRF_SUBJECT)
+        def resume(body: Because, request: Request) -> JsonBody:
+            caller = self._authenticate_approver(request, HALT_CSRF_SUBJECT)
             workflow = self._backends.require_approval_workflow()
-            await run_in_threadpool(workflow.lift_halt, caller, body.reason)
-            return {"halted": await self._read_halt_reason()}
+            workflow.lift_halt(caller, body.reason)
+            return {"halted": self._read_halt_reason()}
 
-    async def _authenticate_with_scope(self, request: Request, scope: str) -> Caller:
-        caller = await run_in_threadpool(self._auth.authenticator.authenticate_request, request)
+    def _authenticate_with_scope(self, request: Request, scope: str) -> Caller:
+        caller = self._auth.authenticator.authenticate_request(request)
         require_scope(caller, scope)
         return caller
 
-    async def _authenticate_approver(self, request: Request, csrf_subject: str) -> Approver:
-        caller = await self._authenticate_with_scope(request, "decide")
+    def _authenticate_approver(self, request: Request, csrf_subject: str) -> Approver:
+        caller = self._authenticate_with_scope(request, "decide")
         self._require_session_csrf_token(request, caller, csrf_subject)
         return require_approver(caller)
 
@@ -237,10 +218,8 @@ class ChangesApi:
         if isinstance(caller.login, Session):
             self._auth.csrf.verify_token(request, csrf_subject, request.headers.get(CSRF_HEADER, ""))
 
-    async def _require_change_csrf_token(self, change_id: str, request: Request, caller: Caller) -> None:
-        change = await run_in_threadpool(
-            self._backends.require_change_client().get, caller.principal, change_id
-        )
+    def _require_change_csrf_token(self, change_id: str, request: Request, caller: Caller) -> None:
+        change = self._backends.require_change_client().get(caller.principal, change_id)
         self._require_session_csrf_token(request, caller, build_change_csrf_subject(change))
 
     def _add_csrf_token_header(self, request: Request, response: Response, subject: str) -> None:
@@ -258,11 +237,8 @@ class ChangesApi:
         )
         return self._serialize_change(change)
 
-    async def _run_and_serialize_change(self, operation: Callable[[], Change]) -> JsonBody:
-        return self._serialize_change(await run_in_threadpool(operation))
-
-    async def _read_halt_reason(self) -> str | None:
-        return await run_in_threadpool(self._backends.require_change_client().read_halt_reason) or None
+    def _read_halt_reason(self) -> str | None:
+        return self._backends.require_change_client().read_halt_reason() or None
 
     def _serialize_change(self, change: Change) -> JsonBody:
         return build_change_document(

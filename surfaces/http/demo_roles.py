@@ -11,7 +11,6 @@ from dataclasses import replace
 
 from fastapi import APIRouter, Request
 from fastapi.responses import RedirectResponse, Response
-from starlette.concurrency import run_in_threadpool
 from typing_extensions import override
 
 from interlock.agent.changes.follow_up.report import list_follow_up_turns
@@ -24,7 +23,7 @@ from interlock.surfaces.auth.sessions import Session
 from interlock.surfaces.auth.setup import AuthSetup
 from interlock.surfaces.demo.roles import APPROVER, DEMO_LOGIN, REQUESTER, build_role_principal
 from interlock.surfaces.http.pages.navigation import DEMO_ROLE_PATH
-from interlock.surfaces.http.pages.responses import read_form
+from interlock.surfaces.http.pages.responses import PostedForm
 
 _ROLE_COOKIE = "interlock_demo_role"
 
@@ -35,12 +34,11 @@ def add_demo_roles(auth: AuthSetup) -> AuthSetup:
 
 
 def build_role_router(runtime: Runtime) -> APIRouter:
-    async def switch_role(request: Request) -> Response:
-        form = await read_form(request)
+    def switch_role(form: PostedForm) -> Response:
         role = APPROVER if form.get("role") == APPROVER else REQUESTER
         next_path = form.get("back", "")
         if not next_path:
-            next_path = await run_in_threadpool(_find_page_of_role, runtime, role)
+            next_path = _find_page_of_role(runtime, role)
         response = RedirectResponse(sanitize_return_path(next_path), 303)
         response.set_cookie(_ROLE_COOKIE, role, httponly=True, samesite="lax")
         return response

@@ -7,7 +7,6 @@ from typing import Annotated
 from fastapi import APIRouter, Query, Request
 from fastapi.responses import Response
 from pydantic import Field, JsonValue
-from starlette.concurrency import run_in_threadpool
 
 from interlock.agent.team.feedback import MAX_REASON_LENGTH, RATINGS, FeedbackClient, Rating
 from interlock.core.errors import BadInput
@@ -17,7 +16,7 @@ from interlock.surfaces.http.pages.chat.answer import TurnView
 from interlock.surfaces.http.pages.chat.context import ChatContext
 from interlock.surfaces.http.pages.html import Html, render_tag
 from interlock.surfaces.http.pages.layout import render_page
-from interlock.surfaces.http.pages.responses import build_html_response, read_form
+from interlock.surfaces.http.pages.responses import PostedForm, build_html_response
 
 _PROMPTS = {
     "up": "What helped? (optional)",
@@ -56,84 +55,61 @@ class FeedbackRoutes:
         routes.add_api_route(form_path, self.submit_feedback_form, methods=["POST"], include_in_schema=False)
         return routes
 
-    async def rate(self, body: FeedbackBody, request: Request) -> dict[str, JsonValue]:
+    def rate(self, body: FeedbackBody, request: Request) -> dict[str, JsonValue]:
         """Store a rating. It replaces the caller's earlier rating of the same answer."""
-        principal = (await self._context.authenticate_caller(request)).principal
-        turn = await run_in_threadpool(
-            self._client.get_own_conversation_turn, principal, body.conversation, body.turn
-        )
-        return (
-            await run_in_threadpool(
-                self._client.rate_answer, principal, turn, body.rating, body.reason, "api"
-            )
-        ).to_json()
+        principal = self._context.authenticate_reader(request).principal
+        turn = self._client.get_own_conversation_turn(principal, body.conversation, body.turn)
+        return self._client.rate_answer(principal, turn, body.rating, body.reason, "api").to_json()
 
-    async def ratings(
+    def ratings(
         self, request: Request, rating: Rating | None = None, limit: Annotated[int, Query(ge=1, le=500)] = 50
     ) -> dict[str, JsonValue]:
         """List the caller's ratings, newest first. A reviewer gets the ratings of all users."""
-        principal = (await self._context.authenticate_caller(request)).principal
-        ratings = await run_in_threadpool(
-            self._client.list_recent_feedback, principal, rating=rating, limit=limit
-        )
+        principal = self._context.authenticate_reader(request).principal
+        ratings = self._client.list_recent_feedback(principal, rating=rating, limit=limit)
         return {"feedback": [feedback.to_json() for feedback in ratings]}
 
-    async def show_feedback_form(
-        self, request: Request, name: str, number: int, rating: str = ""
-    ) -> Response:
+    def show_feedback_form(self, request: Request, name: str, number: int, rating: str = "") -> Response:
         """Show the form that asks for the reason for a rating. Opening the page stores nothing."""
+        caller = self._context.authenticate_reader(request)
+        turn = self._context.load_turn(name, number, caller.principal)
+        selected_rating = _parse_rating(rating)
+        form = render_tag(
+            "form",
+            render_tag("input", type="hidden", name="rating", value=selected_rating),
+            render_tag("label", _PROMPTS[selected_rating], for_="reason"),
+            render_tag(
+                "textarea",
+                id="reason",
+                name="reason",
+                rows="3",
+                maxlength=str(MAX_REASON_LENGTH),
+                autofocus=True,
+            ),
+            render_tag("button", "Send", type="submit"),
+            method="post",
+            action=f"{turn.path}/feedback",
+        )
+        note = render_tag(
+            "p", "The team's reviewers will see your question, the answer and your reason.", class_="soft"
+        )
+        return self._render_feedback_page(
+            caller, turn, "A good answer" if selected_rating == "up" else "A bad answer", form, note
+        )
 
-        def render_form_page(caller: Caller) -> Response:
-            turn, selected_rating = (
-                self._context.load_turn(name, number, caller.principal),
-                _parse_rating(rating),
-            )
-            form = render_tag(
-                "form",
-                render_tag("input", type="hidden", name="rating", value=selected_rating),
-                render_tag("label", _PROMPTS[selected_rating], for_="reason"),
-                render_tag(
-                    "textarea",
-                    id="reason",
-                    name="reason",
-                    rows="3",
-                    maxlength=str(MAX_REASON_LENGTH),
-                    autofocus=True,
-                ),
-                render_tag("button", "Send", type="submit"),
-                method="post",
-                action=f"{turn.path}/feedback",
-            )
-            note = render_tag(
-                "p", "The team's reviewers will see your question, the answer and your reason.", class_="soft"
-            )
-            return self._render_feedback_page(
-                caller, turn, "A good answer" if selected_rating == "up" else "A bad answer", form, note
-            )
-
-        return await self._context.serve_authenticated_page(request, render_form_page)
-
-    async def submit_feedback_form(self, request: Request, name: str, number: int) -> Response:
+    def submit_feedback_form(self, request: Request, form: PostedForm, name: str, number: int) -> Response:
         """Store the rating that was posted with the form."""
-        form = await read_form(request)
-
-        def store_rating_and_confirm(caller: Caller) -> Response:
-            turn = self._context.load_turn(name, number, caller.principal)
-            rating, reason = (
-                _parse_rating(form.get("rating", "")),
-                form.get("reason", "").replace("\r\n", "\n"),
-            )
-            feedback = self._client.rate_answer(caller.principal, turn.turn, rating, reason, "page")
-            return self._render_feedback_page(
-                caller, turn, "Thank you", render_tag("p", f"Your rating is stored as {feedback.id}.")
-            )
-
-        return await self._context.serve_authenticated_page(request, store_rating_and_confirm)
+        caller = self._context.authenticate_reader(request)
+        turn = self._context.load_turn(name, number, caller.principal)
+        rating = _parse_rating(form.get("rating", ""))
+        reason = form.get("reason", "").replace("\r\n", "\n")
+        feedback = self._client.rate_answer(caller.principal, turn.turn, rating, reason, "page")
+        return self._render_feedback_page(
+            caller, turn, "Thank you", render_tag("p", f"Your rating is stored as {feedback.id}.")
+        )
 
     def _render_feedback_page(self, caller: Caller, turn: TurnView, title: str, *parts: Html) -> Response:
-        back_link = render_tag(
-            "a", "Back to the answer", href=f"{turn.path.rpartition('/')[0]}#turn-{turn.turn.number}"
-        )
+        back_link = render_tag("a", "Back to the answer", href=turn.conversation_url)
         question_paragraph = render_tag("p", turn.question, class_="soft")
         return build_html_response(
             render_page(

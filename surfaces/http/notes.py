@@ -16,13 +16,12 @@ from interlock.agent.team.notes.model import MAX_TEXT_LENGTH, Note
 from interlock.agent.team.notes.reader import NoteReader
 from interlock.core.errors import PolicyDenied
 from interlock.core.store.conversations import generate_conversation_id
-from interlock.surfaces.auth.authn import Caller
 from interlock.surfaces.http.pages.chat.context import ChatContext
 from interlock.surfaces.http.pages.filters import PAGE_SIZE, ListFilter
 from interlock.surfaces.http.pages.html import Html, render_tag
 from interlock.surfaces.http.pages.layout import render_page
 from interlock.surfaces.http.pages.navigation import NOTES_NAV
-from interlock.surfaces.http.pages.responses import build_html_response, read_form
+from interlock.surfaces.http.pages.responses import PostedForm, build_html_response, read_form
 
 _SearchWords = Annotated[str, Query(max_length=500)]
 
@@ -48,46 +47,18 @@ class NoteRoutes:
         )
         return router
 
-    async def list_notes(
+    def list_notes(
         self, request: Request, q: _SearchWords = "", limit: Annotated[int, Query(ge=1, le=1000)] = PAGE_SIZE
     ) -> dict[str, JsonValue]:
         """List the newest notes, or those that match `q`."""
-        caller = await self._context.authenticate_caller(request)
+        caller = self._context.authenticate_reader(request)
         reader = NoteReader(self._context.runtime, caller.principal)
-        notes = await run_in_threadpool(reader.list_notes, q, limit + 1)
+        notes = reader.list_notes(q, limit + 1)
         return {"notes": [note.to_json() for note in notes[:limit]], "has_more": len(notes) > limit}
 
-    async def show_notes(self, request: Request) -> Response:
-        return await self._context.serve_authenticated_page(
-            request, lambda caller: self._render_notes(caller, ListFilter(request.query_params))
-        )
-
-    async def propose_change(self, request: Request, note_id: str) -> Response:
-        """Show an edit or a deletion as a proposal, because redaction may change the text."""
-        form = await read_form(request)
-        note_request = NoteRequest("replace", form.get("text", ""), note_id=note_id)
-        if form.get("action") == "delete":
-            note_request = NoteRequest("delete", note_id=note_id)
-        title = f"{note_request.verb.capitalize()} a note"
-        caller = await self._context.authenticate_caller(request)
-        question = Question(title, caller.principal, generate_conversation_id(), note_request=note_request)
-        return await self._context.stream_answer_page(caller, question, title)
-
-    async def confirm_proposal(self, request: Request, name: str, number: int) -> Response:
-        form = await read_form(request)
-
-        def confirm_and_redirect(caller: Caller) -> Response:
-            if request.headers.get("authorization"):
-                raise PolicyDenied(
-                    "a token cannot confirm a note", rule="note-person", hint="sign in with a browser"
-                )
-            self._context.load_turn(name, number, caller.principal)
-            confirm_note(self._context.runtime, caller.principal, number, form.get("digest", ""))
-            return RedirectResponse("/notes", 303)
-
-        return await self._context.serve_authenticated_page(request, confirm_and_redirect)
-
-    def _render_notes(self, caller: Caller, list_filter: ListFilter) -> Response:
+    def show_notes(self, request: Request) -> Response:
+        caller = self._context.authenticate_reader(request)
+        list_filter = ListFilter(request.query_params)
         reader = NoteReader(self._context.runtime, caller.principal)
         # A search is ordered by rank, so a page begins at a position.
         start = list_filter.before_number or 0
@@ -116,6 +87,27 @@ class NoteRoutes:
             viewer_id=caller.principal.id,
         )
         return build_html_response(page)
+
+    async def propose_change(self, request: Request, note_id: str) -> Response:
+        """Show an edit or a deletion as a proposal, because redaction may change the text."""
+        form = await read_form(request)
+        note_request = NoteRequest("replace", form.get("text", ""), note_id=note_id)
+        if form.get("action") == "delete":
+            note_request = NoteRequest("delete", note_id=note_id)
+        title = f"{note_request.verb.capitalize()} a note"
+        caller = await run_in_threadpool(self._context.authenticate_reader, request)
+        question = Question(title, caller.principal, generate_conversation_id(), note_request=note_request)
+        return await self._context.stream_answer_page(caller, question, title)
+
+    def confirm_proposal(self, request: Request, form: PostedForm, name: str, number: int) -> Response:
+        caller = self._context.authenticate_reader(request)
+        if request.headers.get("authorization"):
+            raise PolicyDenied(
+                "a token cannot confirm a note", rule="note-person", hint="sign in with a browser"
+            )
+        self._context.load_turn(name, number, caller.principal)
+        confirm_note(self._context.runtime, caller.principal, number, form.get("digest", ""))
+        return RedirectResponse("/notes", 303)
 
 
 def _render_edit_form(note: Note) -> Html:

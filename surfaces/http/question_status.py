@@ -10,7 +10,7 @@ from fastapi.responses import JSONResponse, Response
 from pydantic import BaseModel, Field, JsonValue
 
 from interlock.agent.intake.model import Question
-from interlock.surfaces.auth.authn import Authenticator, Caller, require_read_scope
+from interlock.surfaces.auth.authn import Authenticator, Caller
 from interlock.surfaces.event_sanitizer import sanitize_answer
 from interlock.surfaces.http.questions import QuestionRunner
 from interlock.surfaces.questions.receipts import QuestionState
@@ -59,24 +59,19 @@ class QuestionStatusRoutes:
         return JSONResponse(self._read_status(ticket.id, caller).model_dump(), 202, headers)
 
     def fetch_question(self, request: Request, id: _QuestionId) -> QuestionStatus:
-        return self._read_status(id, self._authenticate_reader(request))
+        return self._read_status(id, self._authenticator.authenticate_reader(request))
 
     def stop_question(self, request: Request, id: _QuestionId) -> QuestionStatus:
-        caller = self._authenticate_reader(request)
+        caller = self._authenticator.authenticate_reader(request)
         self._client.stop_question(id, caller.principal)
         return self._read_status(id, caller)
 
     def stop_question_by_key(self, request: Request, idempotency_key: IdempotencyKey) -> QuestionStatus:
         """If the question has not arrived yet, it will not start."""
-        caller = self._authenticate_reader(request)
+        caller = self._authenticator.authenticate_reader(request)
         question_id = self._questions.find_or_block_question(caller, idempotency_key).id
         self._client.stop_question(question_id, caller.principal)
         return self._read_status(question_id, caller)
-
-    def _authenticate_reader(self, request: Request) -> Caller:
-        caller = self._authenticator.authenticate_request(request)
-        require_read_scope(caller)
-        return caller
 
     def _read_status(self, question_id: str, caller: Caller) -> QuestionStatus:
         receipt = self._client.receipts.get(question_id, caller.principal)

@@ -24,7 +24,7 @@ from interlock.agent.runtime import Runtime
 from interlock.core.errors import BadInput
 from interlock.core.policy import AuthzRequest, authorize
 from interlock.core.store.conversations import MAX_CONVERSATION_ID_LENGTH
-from interlock.surfaces.auth.authn import Authenticator, Caller, require_read_scope
+from interlock.surfaces.auth.authn import Authenticator, Caller
 from interlock.surfaces.auth.security_middleware import BodyLimit
 from interlock.surfaces.error_responses import TooMany
 from interlock.surfaces.http.questions import QuestionRunner
@@ -81,8 +81,7 @@ class UploadRoutes:
         return UploadedFile(name=name, key=key)
 
     def _authorize_upload(self, request: Request, conversation: str) -> Caller:
-        caller = self._authenticator.authenticate_request(request)
-        require_read_scope(caller)
+        caller = self._authenticator.authenticate_reader(request)
         self._questions.enforce_per_minute_limit(caller)
         self._require_right_to_query(caller)
         # This raises Forbidden for another person's conversation.

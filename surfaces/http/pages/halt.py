@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from fastapi import APIRouter, Request
 from fastapi.responses import RedirectResponse, Response
-from starlette.concurrency import run_in_threadpool
 
 from interlock.core.errors import Unauthenticated
 from interlock.surfaces.auth.approver import require_approver
@@ -16,7 +15,7 @@ from interlock.surfaces.http.pages.change_rights import find_refusal
 from interlock.surfaces.http.pages.forms import render_reason_form, render_submit_button, require_form_reason
 from interlock.surfaces.http.pages.html import EMPTY_HTML, Html, render_tag
 from interlock.surfaces.http.pages.layout import render_error_alert
-from interlock.surfaces.http.pages.responses import read_form
+from interlock.surfaces.http.pages.responses import PostedForm
 
 _HALT_TEXT = "This cancels every open change, stops running ones between two steps, and blocks hosted models."
 
@@ -32,24 +31,19 @@ class HaltForms:
         router.add_api_route("/changes/halt", self.halt_changes, methods=["POST"])
         router.add_api_route("/changes/resume", self.resume_changes, methods=["POST"])
 
-    async def halt_changes(self, request: Request) -> Response:
-        caller, reason = await self._accept_form(request, "request")
-        await run_in_threadpool(require_permission_to_halt, self._auth, caller)
-        await run_in_threadpool(
-            self._backends.require_approval_workflow().halt_all_changes, caller.principal, reason
-        )
+    def halt_changes(self, request: Request, form: PostedForm) -> Response:
+        caller, reason = self._accept_form(request, form, "request")
+        require_permission_to_halt(self._auth, caller)
+        self._backends.require_approval_workflow().halt_all_changes(caller.principal, reason)
         return RedirectResponse("/changes", 303)
 
-    async def resume_changes(self, request: Request) -> Response:
-        caller, reason = await self._accept_form(request, "decide")
-        await run_in_threadpool(
-            self._backends.require_approval_workflow().lift_halt, require_approver(caller), reason
-        )
+    def resume_changes(self, request: Request, form: PostedForm) -> Response:
+        caller, reason = self._accept_form(request, form, "decide")
+        self._backends.require_approval_workflow().lift_halt(require_approver(caller), reason)
         return RedirectResponse("/changes", 303)
 
-    async def _accept_form(self, request: Request, scope: str) -> tuple[Caller, str]:
-        form = await read_form(request)
-        caller = await run_in_threadpool(self._auth.authenticator.authenticate_request, request)
+    def _accept_form(self, request: Request, form: PostedForm, scope: str) -> tuple[Caller, str]:
+        caller = self._auth.authenticator.authenticate_request(request)
         require_scope(caller, scope)
         self._auth.csrf.verify_token(request, HALT_CSRF_SUBJECT, form.get("csrf", ""))
         return caller, require_form_reason(form)

@@ -4,9 +4,10 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 from dataclasses import replace
+from typing import Annotated
 from urllib.parse import parse_qsl
 
-from fastapi import Request
+from fastapi import Depends, Request
 from fastapi.responses import HTMLResponse, Response
 
 from interlock.surfaces.auth.authn import Caller
@@ -37,6 +38,10 @@ async def read_form(request: Request) -> Form:
         return {}
     request.scope[FORM_SCOPE_KEY] = form  # An error page gives back what was typed.
     return form
+
+
+PostedForm = Annotated[Form, Depends(read_form)]
+"""The form as an argument of a route. Such a route can be a plain function, which FastAPI runs in a thread."""
 
 
 def personalize_site_navigation(caller: Caller, auth: AuthSetup, site: Site) -> Site:

@@ -16,13 +16,12 @@ from urllib.parse import quote
 
 from fastapi import APIRouter, Request
 from fastapi.responses import RedirectResponse, Response
-from starlette.concurrency import run_in_threadpool
 
 from interlock.approvals.client import check_reason_length
 from interlock.core.clock import SystemClock
 from interlock.core.errors import BadInput, InterlockError, NotFound, PolicyDenied
 from interlock.surfaces.auth.approver import require_approver
-from interlock.surfaces.auth.authn import Caller, require_read_scope
+from interlock.surfaces.auth.authn import Caller
 from interlock.surfaces.auth.setup import AuthSetup
 from interlock.surfaces.error_responses import get_http_status
 from interlock.surfaces.http.change_backends import ChangeBackends
@@ -37,9 +36,9 @@ from interlock.surfaces.http.pages.html import Html
 from interlock.surfaces.http.pages.navigation import Site
 from interlock.surfaces.http.pages.responses import (
     Form,
+    PostedForm,
     build_html_response,
     personalize_site_navigation,
-    read_form,
 )
 from interlock.surfaces.http.pages.style import TIMES_SCRIPT_HEADERS
 
@@ -101,36 +100,30 @@ class ChangePages:
         self._halt_forms.add_routes(routes)
         return routes
 
-    async def show_change_list(self, request: Request) -> Response:
+    def show_change_list(self, request: Request) -> Response:
         """Show the changes that the caller may see."""
+        caller = self._auth.authenticator.authenticate_reader(request)
+        site = personalize_site_navigation(caller, self._auth, self._site)
+        if self._backends.change_client is None:
+            return build_html_response(render_changes_disabled_page(site=site, viewer_id=caller.principal.id))
+        page_html = render_change_list_page(
+            self._backends.require_change_client(),
+            caller.principal,
+            ListFilter(request.query_params),
+            site=site,
+            halt_section=self._halt_forms.render_halt_section(request, caller),
+            now=SystemClock().now(),
+        )
+        return build_html_response(page_html, headers=TIMES_SCRIPT_HEADERS)
 
-        def build_change_list_response() -> Response:
-            caller = self._authenticate_reader(request)
-            site = personalize_site_navigation(caller, self._auth, self._site)
-            if self._backends.change_client is None:
-                return build_html_response(
-                    render_changes_disabled_page(site=site, viewer_id=caller.principal.id)
-                )
-            page_html = render_change_list_page(
-                self._backends.require_change_client(),
-                caller.principal,
-                ListFilter(request.query_params),
-                site=site,
-                halt_section=self._halt_forms.render_halt_section(request, caller),
-                now=SystemClock().now(),
-            )
-            return build_html_response(page_html, headers=TIMES_SCRIPT_HEADERS)
-
-        return await run_in_threadpool(build_change_list_response)
-
-    async def show_change(self, request: Request, name: str) -> Response:
+    def show_change(self, request: Request, name: str) -> Response:
         """Show the page of one change."""
-        return await run_in_threadpool(lambda: self._build_change_page_response(request, name))
+        return self._build_change_page_response(request, name)
 
-    async def submit_decision(self, request: Request, name: str) -> Response:
+    def submit_decision(self, request: Request, form: PostedForm, name: str) -> Response:
         """Approve or deny the proposal that the form showed."""
 
-        def record_decision(form: Form, caller: Caller) -> None:
+        def record_decision(caller: Caller) -> None:
             digest, verdict = form.get("digest", ""), form.get("verdict")
             self._auth.csrf.verify_token(request, f"{name} {digest}", form.get("csrf", ""))
             if verdict not in ("approve", "deny"):
@@ -142,12 +135,12 @@ class ChangePages:
             if self._after_decision:
                 self._after_decision(name)
 
-        return await self._handle_form_post(request, name, record_decision)
+        return self._handle_form_post(request, form, name, record_decision)
 
-    async def settle_unknown_outcome(self, request: Request, name: str) -> Response:
+    def settle_unknown_outcome(self, request: Request, form: PostedForm, name: str) -> Response:
         """Record the result of an execution whose outcome is unknown."""
 
-        def record_execution_outcome(form: Form, caller: Caller) -> None:
+        def record_execution_outcome(caller: Caller) -> None:
             self._verify_form_csrf_token(request, name, form, caller)
             if form.get("applied") not in ("yes", "no"):
                 raise BadInput("neither applied nor not applied", hint="use one of the two buttons")
@@ -158,12 +151,12 @@ class ChangePages:
                 reason=require_form_reason(form),
             )
 
-        return await self._handle_form_post(request, name, record_execution_outcome)
+        return self._handle_form_post(request, form, name, record_execution_outcome)
 
-    async def review_night_approval(self, request: Request, name: str) -> Response:
+    def review_night_approval(self, request: Request, form: PostedForm, name: str) -> Response:
         """Review a change that its requester approved alone."""
 
-        def record_review(form: Form, caller: Caller) -> None:
+        def record_review(caller: Caller) -> None:
             self._verify_form_csrf_token(request, name, form, caller)
             verdict = form.get("verdict")
             if verdict not in ("agree", "object"):
@@ -175,12 +168,12 @@ class ChangePages:
                 require_form_reason(form),
             )
 
-        return await self._handle_form_post(request, name, record_review)
+        return self._handle_form_post(request, form, name, record_review)
 
-    async def revoke_change(self, request: Request, name: str) -> Response:
+    def revoke_change(self, request: Request, form: PostedForm, name: str) -> Response:
         """Cancel a change, or leave it. A form that offered leaving never ends the change."""
 
-        def record_revocation(form: Form, caller: Caller) -> None:
+        def record_revocation(caller: Caller) -> None:
             require_scope(caller, "request")
             self._verify_form_csrf_token(request, name, form, caller)
             reason = check_reason_length(require_form_reason(form))
@@ -192,7 +185,7 @@ class ChangePages:
             else:
                 change_client.cancel_change(caller.principal, name, note=f"revoked: {reason}", stops_run=True)
 
-        return await self._handle_form_post(request, name, record_revocation)
+        return self._handle_form_post(request, form, name, record_revocation)
 
     def _verify_form_csrf_token(self, request: Request, change_id: str, form: Form, caller: Caller) -> None:
         change = self._backends.require_change_client().get(caller.principal, change_id)
@@ -205,7 +198,7 @@ class ChangePages:
         problem: InterlockError | None = None,
         form: Form | None = None,
     ) -> Response:
-        caller = self._authenticate_reader(request)
+        caller = self._auth.authenticator.authenticate_reader(request)
         change_client = self._backends.require_change_client()
         change = change_client.get(caller.principal, change_id)
         history = change_client.get_change_history(caller.principal, change.id)
@@ -263,24 +256,14 @@ class ChangePages:
             )
         return None
 
-    def _authenticate_reader(self, request: Request) -> Caller:
-        caller = self._auth.authenticator.authenticate_request(request)
-        require_read_scope(caller)
-        return caller
-
-    async def _handle_form_post(
-        self, request: Request, change_id: str, apply_form: Callable[[Form, Caller], None]
+    def _handle_form_post(
+        self, request: Request, form: Form, change_id: str, apply_form: Callable[[Caller], None]
     ) -> Response:
-        form = await read_form(request)
-
-        def apply_form_and_redirect() -> Response:
-            try:
-                apply_form(form, self._authenticate_reader(request))
-            except InterlockError as error:
-                return self._build_change_page_response(request, change_id, error, form)
-            return RedirectResponse(f"/changes/{quote(change_id)}", 303)
-
-        return await run_in_threadpool(apply_form_and_redirect)
+        try:
+            apply_form(self._auth.authenticator.authenticate_reader(request))
+        except InterlockError as error:
+            return self._build_change_page_response(request, change_id, error, form)
+        return RedirectResponse(f"/changes/{quote(change_id)}", 303)
 
 
 def _explain_missing_login(change: Change, *, has_login: bool) -> str:

@@ -8,7 +8,6 @@ from __future__ import annotations
 
 from fastapi import APIRouter, Request
 from fastapi.responses import RedirectResponse, Response
-from starlette.concurrency import run_in_threadpool
 
 from interlock.core.identity.supplied_tokens import find_token
 from interlock.surfaces.auth.login import sanitize_return_path
@@ -17,7 +16,7 @@ from interlock.surfaces.auth.setup import AuthSetup
 from interlock.surfaces.http.pages.html import Child, render_tag
 from interlock.surfaces.http.pages.layout import render_backticks_as_code, render_error_alert, render_page
 from interlock.surfaces.http.pages.navigation import SIGN_OUT_PATH, Site
-from interlock.surfaces.http.pages.responses import build_html_response, read_form
+from interlock.surfaces.http.pages.responses import PostedForm, build_html_response
 
 TOKEN_LOGIN_PATH = "/login/token"  # noqa: S105 - a path
 _TOKEN_LOCATION_HINT = (
@@ -51,28 +50,26 @@ class SignInPages:
         """Show the form into which the user pastes a token."""
         return build_html_response(self._render_token_form(back))
 
-    async def sign_in(self, request: Request) -> Response:
+    def sign_in(self, form: PostedForm) -> Response:
         """Start a browser session if the form contains a person's token.
 
         Respond with 401 for an unknown token.
         """
-        form, auth = await read_form(request), self._auth
+        auth = self._auth
         back, token = form.get("back", "/"), find_token(auth.person_tokens, form.get("token", "").strip())
         if token is None:
-            await run_in_threadpool(auth.signins.record_failure, "token", "this token is not known")
+            auth.signins.record_failure("token", "this token is not known")
             return build_html_response(
                 self._render_token_form(
                     back, render_error_alert("This token signs nobody in.", _TOKEN_LOCATION_HINT)
                 ),
                 401,
             )
-        await run_in_threadpool(
-            lambda: auth.signins.record_success(token.principal.id, method="token", acr="")
-        )
+        auth.signins.record_success(token.principal.id, method="token", acr="")
         response = RedirectResponse(sanitize_return_path(back), 303)
         response.set_cookie(
             SESSION_COOKIE,
-            await run_in_threadpool(auth.sessions.create_token_cookie, token),
+            auth.sessions.create_token_cookie(token),
             max_age=int(auth.sessions.lifetime.total_seconds()),
             secure=auth.uses_https,
             httponly=True,

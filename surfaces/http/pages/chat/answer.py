@@ -65,6 +65,11 @@ class TurnView:
         return f"/conversations/{quote(self.turn.conversation)}/{self.turn.number}"
 
     @property
+    def conversation_url(self) -> str:
+        """The address of this turn on the page of its conversation."""
+        return f"/conversations/{quote(self.turn.conversation)}#turn-{self.turn.number}"
+
+    @property
     def answer(self) -> Answer:
         return self.turn.answer
 

@@ -6,7 +6,7 @@ Guarantee: nothing is shown to an unauthenticated user.
 
 from __future__ import annotations
 
-from collections.abc import Callable, Generator, Iterator, Sequence
+from collections.abc import Generator, Iterator, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, replace
 from datetime import datetime
@@ -16,7 +16,6 @@ from urllib.parse import quote
 
 from fastapi import Request
 from fastapi.responses import Response
-from starlette.concurrency import run_in_threadpool
 
 from interlock.agent.answers.answer import Answer, Shown
 from interlock.agent.answers.events import AnswerEvent, TurnEvent
@@ -31,7 +30,7 @@ from interlock.core.formats.json_view import JsonView, view_json
 from interlock.core.identity import Principal
 from interlock.core.identity.display_names import DisplayNames
 from interlock.core.policy import AuthzRequest, authorize
-from interlock.surfaces.auth.authn import Caller, require_read_scope
+from interlock.surfaces.auth.authn import Caller
 from interlock.surfaces.auth.setup import AuthSetup
 from interlock.surfaces.http.pages.change_rights import list_allowed_requests
 from interlock.surfaces.http.pages.chat.answer import TurnView
@@ -39,10 +38,11 @@ from interlock.surfaces.http.pages.chat.conversation_page import render_progress
 from interlock.surfaces.http.pages.chat.live_changes import assign_changes_to_turns
 from interlock.surfaces.http.pages.chat.sharing import load_visible_shared_turns
 from interlock.surfaces.http.pages.chat.turn import render_turn_article
-from interlock.surfaces.http.pages.html import Html, render_tag
-from interlock.surfaces.http.pages.layout import STREAM_MARKER, render_error_alert
-from interlock.surfaces.http.pages.navigation import Site
+from interlock.surfaces.http.pages.html import Child, Html, render_tag
+from interlock.surfaces.http.pages.layout import STREAM_MARKER, render_error_alert, render_page
+from interlock.surfaces.http.pages.navigation import CHAT_NAV, NavigationItem, Site
 from interlock.surfaces.http.pages.responses import (
+    build_html_response,
     personalize_site_navigation,
 )
 from interlock.surfaces.http.pages.style import CHAT_SCRIPT_HEADERS
@@ -70,25 +70,41 @@ class ChatContext:
     site: Site
     links: LinkSettings
 
-    async def authenticate_caller(self, request: Request) -> Caller:
+    def authenticate_reader(self, request: Request) -> Caller:
         """Authenticate the request and return its caller.
 
         Raises Unauthenticated if the caller does not prove their identity. Raises PolicyDenied if the token
         lacks the scope `read`.
         """
-        caller = await run_in_threadpool(self.auth.authenticator.authenticate_request, request)
-        require_read_scope(caller)
-        return caller
+        return self.auth.authenticator.authenticate_reader(request)
 
     def build_site_for_caller(self, caller: Caller) -> Site:
         """Return the site with the navigation that this caller sees."""
         return personalize_site_navigation(caller, self.auth, self.site)
 
-    async def serve_authenticated_page(
-        self, request: Request, build_response: Callable[[Caller], Response]
+    def build_page_response(
+        self,
+        caller: Caller,
+        title: str,
+        *body: Child,
+        nav_item: NavigationItem = CHAT_NAV,
+        heading: Child = None,
+        main_class: str | None = None,
+        follow_url: str = "",
     ) -> Response:
-        """Authenticate the caller and run `build_response` in a thread."""
-        return await run_in_threadpool(build_response, await self.authenticate_caller(request))
+        """Respond with a page that has the chat's script and this caller's navigation."""
+        markup = render_page(
+            title,
+            *body,
+            site=self.build_site_for_caller(caller),
+            viewer_id=caller.principal.id,
+            current_nav_item=nav_item,
+            include_script=True,
+            heading=heading,
+            main_class=main_class,
+            follow_url=follow_url,
+        )
+        return build_html_response(markup, headers=CHAT_SCRIPT_HEADERS)
 
     async def stream_answer_page(self, caller: Caller, question: Question, title: str) -> Response:
         """Stream a page that shows progress while the question is answered.

@@ -42,36 +42,10 @@ from interlock.surfaces.http.pages.chat.log_charts import render_log_histogram, 
 from interlock.surfaces.http.pages.chat.plot import render_plots
 from interlock.surfaces.http.pages.chat.series import render_metric_chart
 from interlock.surfaces.http.pages.html import EMPTY_HTML, Html, render_tag
-from interlock.surfaces.http.pages.layout import render_page
-from interlock.surfaces.http.pages.navigation import CHAT_NAV, Site
 from interlock.tools.registry import load_all_tools
 
 _MAX_CLAIMS = 2
 _FILTER_ARG_BY_TOOL = {"pod_logs": "contains", "log_search": "text"}
-
-
-def render_evidence_page(
-    turn_view: TurnView, article: Html, evidence_id: str, *, site: Site, user_id: str
-) -> str:
-    """Render the evidence article as a full page. The chat script extracts the article from this page."""
-    back_link = render_tag(
-        "p",
-        render_tag(
-            "a",
-            "Back to the answer",
-            href=f"{turn_view.path.rpartition('/')[0]}#turn-{turn_view.turn.number}",
-        ),
-    )
-    return render_page(
-        f"Evidence {evidence_id}",
-        back_link,
-        article,
-        site=site,
-        viewer_id=user_id,
-        current_nav_item=CHAT_NAV,
-        include_script=True,
-        heading=EMPTY_HTML,
-    )
 
 
 def render_evidence_article(

@@ -4,6 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 
+from fastapi.responses import Response
+
 from interlock.agent.answers.charts.model import ChartMark
 from interlock.agent.incidents.quoted_files import CODE_TITLE, RUNBOOK_TITLE
 from interlock.core.clock import format_time
@@ -30,34 +32,29 @@ from interlock.surfaces.http.pages.chat.ranked_changes import render_activities,
 from interlock.surfaces.http.pages.chat.service_map import render_service_map
 from interlock.surfaces.http.pages.chat.tables import render_result_tables
 from interlock.surfaces.http.pages.html import EMPTY_HTML, Html, join_html, render_tag
-from interlock.surfaces.http.pages.layout import render_backticks_as_code, render_page, render_section
-from interlock.surfaces.http.pages.navigation import CHAT_NAV
+from interlock.surfaces.http.pages.layout import render_backticks_as_code, render_section
 from interlock.surfaces.http.pages.times import format_utc_time, render_time_element
 from interlock.tools.analysis.diagnose.report.stored_problems import StoredProblem, describe_field_change
 
 _MAX_OPEN_ROWS = 3
 
 
-def render_incident_page(context: ChatContext, caller: Caller, turn_view: TurnView) -> str:
+def build_incident_page(context: ChatContext, caller: Caller, turn_view: TurnView) -> Response:
     """Render the page of the incident that an answer describes."""
-    back_url = f"{turn_view.path.rpartition('/')[0]}#turn-{turn_view.turn.number}"
     # Each read of a shared conversation goes into the audit log, so only its owner's page follows.
     is_own_turn = turn_view.turn.principal == caller.principal.id
-    return render_page(
+    return context.build_page_response(
+        caller,
         "Incident",
         render_tag(
             "p",
-            render_tag("a", "Back to the conversation", href=back_url),
+            render_tag("a", "Back to the conversation", href=turn_view.conversation_url),
             f" · {turn_view.question}",
             class_="crumbs",
         ),
         render_live_status(turn_view),
         *render_diagnosis_sections(turn_view, render_live_changes(turn_view, turn_view.path)),
         follow_url=f"{turn_view.path}/incident" if is_own_turn else "",
-        site=context.build_site_for_caller(caller),
-        viewer_id=caller.principal.id,
-        current_nav_item=CHAT_NAV,
-        include_script=True,
         heading=render_tag("h1", "Incident", class_="skip"),
         main_class="wide",
     )

@@ -9,6 +9,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
+from functools import partial
 from operator import attrgetter
 from urllib.parse import quote
 
@@ -45,10 +46,8 @@ from interlock.surfaces.http.pages.chat.live_changes import render_live_changes
 from interlock.surfaces.http.pages.chat.postmortem_page import render_postmortem
 from interlock.surfaces.http.pages.filters import ListFilter
 from interlock.surfaces.http.pages.html import Html, render_tag
-from interlock.surfaces.http.pages.layout import render_page, render_section
+from interlock.surfaces.http.pages.layout import render_section
 from interlock.surfaces.http.pages.navigation import INCIDENTS_NAV
-from interlock.surfaces.http.pages.responses import build_html_response
-from interlock.surfaces.http.pages.style import CHAT_SCRIPT_HEADERS
 from interlock.surfaces.http.pages.times import format_utc_time, render_time_element
 from interlock.surfaces.postmortem import describe_incident_outcome, render_postmortem_markdown
 
@@ -69,6 +68,7 @@ class IncidentPages:
     def __init__(self, context: ChatContext, incidents: IncidentClient) -> None:
         self._context = context
         self._incidents = incidents
+        self._build_page_response = partial(context.build_page_response, nav_item=INCIDENTS_NAV)
 
     def build_router(self) -> APIRouter:
         router = APIRouter(include_in_schema=False)
@@ -79,80 +79,53 @@ class IncidentPages:
         router.add_api_route("/incidents/{id}/ask", self.investigate_incident, methods=["POST"])
         return router
 
-    async def show_incident_list(self, request: Request) -> Response:
+    def show_incident_list(self, request: Request) -> Response:
         """Show the incidents that the reader may see, with the firing ones first."""
+        caller = self._context.authenticate_reader(request)
+        list_filter = ListFilter(request.query_params)
+        sections = self._render_incident_search(caller.principal, list_filter)
+        follow_url = list_filter.build_follow_url(INCIDENTS_NAV.path)
+        return self._build_page_response(caller, "Incidents", *sections, follow_url=follow_url)
 
-        def build_list_response(caller: Caller) -> Response:
-            list_filter = ListFilter(request.query_params)
-            sections = self._render_incident_search(caller.principal, list_filter)
-            follow_url = list_filter.build_follow_url(INCIDENTS_NAV.path)
-            return self._build_page_response(caller, "Incidents", *sections, follow_url=follow_url)
+    def show_incident(self, request: Request, id: str) -> Response:
+        caller = self._context.authenticate_reader(request)
+        incident = self._incidents.get(caller.principal, id)
+        return self._build_page_response(
+            caller,
+            incident.title,
+            *self._render_incident_sections(caller, incident),
+            main_class="wide",
+            follow_url=f"/incidents/{quote(incident.id)}",  # A resolved incident can fire again.
+        )
 
-        return await self._context.serve_authenticated_page(request, build_list_response)
+    def show_postmortem(self, request: Request, id: str) -> Response:
+        caller = self._context.authenticate_reader(request)
+        postmortem = self._incidents.build_postmortem(caller.principal, id)
+        sections = render_postmortem(postmortem, f"/incidents/{quote(postmortem.incident.id)}")
+        return self._build_page_response(caller, f"Postmortem: {postmortem.incident.title}", *sections)
 
-    async def show_incident(self, request: Request, id: str) -> Response:
-
-        def build_incident_response(caller: Caller) -> Response:
-            incident = self._incidents.get(caller.principal, id)
-            return self._build_page_response(
-                caller,
-                incident.title,
-                *self._render_incident_sections(caller, incident),
-                main_class="wide",
-                follow_url=f"/incidents/{quote(incident.id)}",  # A resolved incident can fire again.
-            )
-
-        return await self._context.serve_authenticated_page(request, build_incident_response)
-
-    async def show_postmortem(self, request: Request, id: str) -> Response:
-
-        def build_postmortem_response(caller: Caller) -> Response:
-            postmortem = self._incidents.build_postmortem(caller.principal, id)
-            sections = render_postmortem(postmortem, f"/incidents/{quote(postmortem.incident.id)}")
-            return self._build_page_response(caller, f"Postmortem: {postmortem.incident.title}", *sections)
-
-        return await self._context.serve_authenticated_page(request, build_postmortem_response)
-
-    async def download_postmortem(self, request: Request, id: str) -> Response:
-
-        def build_markdown_response(caller: Caller) -> Response:
-            postmortem = self._incidents.build_postmortem(caller.principal, id)
-            incident_id = postmortem.incident.id
-            self._context.runtime.audit.note(
-                "postmortem.read", {"principal": caller.principal.id, "incident": incident_id}
-            )
-            return Response(
-                render_postmortem_markdown(postmortem, self._context.questions.link_hosts),
-                media_type="text/markdown",
-                headers={"content-disposition": f'attachment; filename="postmortem-{incident_id}.md"'},
-            )
-
-        return await self._context.serve_authenticated_page(request, build_markdown_response)
+    def download_postmortem(self, request: Request, id: str) -> Response:
+        caller = self._context.authenticate_reader(request)
+        postmortem = self._incidents.build_postmortem(caller.principal, id)
+        incident_id = postmortem.incident.id
+        self._context.runtime.audit.note(
+            "postmortem.read", {"principal": caller.principal.id, "incident": incident_id}
+        )
+        return Response(
+            render_postmortem_markdown(postmortem, self._context.questions.link_hosts),
+            media_type="text/markdown",
+            headers={"content-disposition": f'attachment; filename="postmortem-{incident_id}.md"'},
+        )
 
     async def investigate_incident(self, request: Request, id: str) -> Response:
         """Investigate an incident as the reader, in a new conversation that the reader owns."""
-        caller = await self._context.authenticate_caller(request)
+        caller = await run_in_threadpool(self._context.authenticate_reader, request)
         incident = await run_in_threadpool(self._incidents.get, caller.principal, id)
         conversation_id, alert = generate_conversation_id(), combine_incident_alerts(incident)
         question = Question(
             "", caller.principal, conversation_id, alert=alert, fed_by=(caller.identity.alias,)
         )
         return await self._context.stream_answer_page(caller, question, incident.title)
-
-    def _build_page_response(
-        self, caller: Caller, title: str, *sections: Html, main_class: str | None = None, follow_url: str = ""
-    ) -> Response:
-        markup = render_page(
-            title,
-            *sections,
-            site=self._context.build_site_for_caller(caller),
-            viewer_id=caller.principal.id,
-            current_nav_item=INCIDENTS_NAV,
-            include_script=True,
-            main_class=main_class,
-            follow_url=follow_url,
-        )
-        return build_html_response(markup, headers=CHAT_SCRIPT_HEADERS)
 
     def _render_incident_search(self, reader: Principal, list_filter: ListFilter) -> Sequence[Html]:
         """Each state has its own pages, so that newer resolved incidents never hide one that fires."""

@@ -9,6 +9,7 @@ from __future__ import annotations
 
 from collections.abc import Callable
 from dataclasses import replace
+from functools import partial
 from typing import TYPE_CHECKING
 from urllib.parse import quote
 
@@ -25,7 +26,7 @@ from interlock.surfaces.http.pages.chat.answer import TurnView, render_offer_but
 from interlock.surfaces.http.pages.chat.context import ChatContext
 from interlock.surfaces.http.pages.html import render_tag
 from interlock.surfaces.http.pages.layout import render_page
-from interlock.surfaces.http.pages.responses import build_html_response, read_form
+from interlock.surfaces.http.pages.responses import PostedForm, build_html_response
 
 if TYPE_CHECKING:
     from interlock.approvals.state.changes import Change
@@ -55,33 +56,28 @@ class OfferRoutes:
         router.add_api_route(offer_path, self.confirm_offer, methods=["POST"])
         return router
 
-    async def show_offer(self, request: Request, name: str, number: int, index: int) -> Response:
+    def show_offer(self, request: Request, name: str, number: int, index: int) -> Response:
         """Show an offer that is too long for its Slack message."""
+        caller = self._context.authenticate_reader(request)
+        turn_view = self._load_offering_turn(caller, name, number, index)
+        path = format_offer_path(turn_view.turn, index)
+        page = render_page(
+            "Request this change?",
+            render_tag("p", "You become its requester. Nothing changes until it is approved."),
+            render_tag(
+                "form", render_offer_button(turn_view, index), method="post", action=path, class_="offers"
+            ),
+            site=self._context.build_site_for_caller(caller),
+            viewer_id=caller.principal.id,
+        )
+        return build_html_response(page)
 
-        def render_offer_page(caller: Caller) -> Response:
-            turn_view = self._load_offering_turn(caller, name, number, index)
-            path = format_offer_path(turn_view.turn, index)
-            page = render_page(
-                "Request this change?",
-                render_tag("p", "You become its requester. Nothing changes until it is approved."),
-                render_tag(
-                    "form", render_offer_button(turn_view, index), method="post", action=path, class_="offers"
-                ),
-                site=self._context.build_site_for_caller(caller),
-                viewer_id=caller.principal.id,
-            )
-            return build_html_response(page)
-
-        return await self._context.serve_authenticated_page(request, render_offer_page)
-
-    async def confirm_offer(self, request: Request, name: str, number: int, index: int) -> Response:
-        offer_field = (await read_form(request)).get("offer", "")
-
-        def request_change(caller: Caller) -> Change:
-            self._load_offering_turn(caller, name, number, index)
-            return self._request_selected_offer(caller, number, offer_field)
-
-        return await self._request_change_and_redirect(request, request_change)
+    def confirm_offer(
+        self, request: Request, form: PostedForm, name: str, number: int, index: int
+    ) -> Response:
+        caller = self._authenticate_requester(request)
+        self._load_offering_turn(caller, name, number, index)
+        return self._request_selected_offer(caller, number, form.get("offer", ""))
 
     def _load_offering_turn(self, caller: Caller, name: str, number: int, index: int) -> TurnView:
         """The turn must be the caller's own, or one of a chat thread that they may see."""
@@ -97,72 +93,61 @@ class OfferRoutes:
             raise NotFound("this answer is no longer stored", hint="ask again")
         return turn_view
 
-    async def request_conversation_offer(self, request: Request, name: str, number: int) -> Response:
+    def request_conversation_offer(
+        self, request: Request, form: PostedForm, name: str, number: int
+    ) -> Response:
         """Request an offer from a conversation that the reader may open."""
-        offer_field = (await read_form(request)).get("offer", "")
+        caller = self._authenticate_requester(request)
+        self._context.load_turn(name, number, caller.principal)
+        return self._request_selected_offer(caller, number, form.get("offer", ""))
 
-        def request_offered_change(caller: Caller) -> Change:
-            self._context.load_turn(name, number, caller.principal)
-            return self._request_selected_offer(caller, number, offer_field)
-
-        return await self._request_change_and_redirect(request, request_offered_change)
-
-    async def request_incident_offer(self, request: Request, id: str, number: int) -> Response:
+    def request_incident_offer(self, request: Request, form: PostedForm, id: str, number: int) -> Response:
         """Request an offer from the newest triage of an incident."""
-        offer_field = (await read_form(request)).get("offer", "")
+        caller = self._authenticate_requester(request)
+        incident = self._incidents.get(caller.principal, id)
+        turn = load_triage_turn(self._context.runtime, incident, self._incidents.settings.principal)
+        if turn is None or turn.number != number:
+            raise NotFound("the incident was looked at again since", hint="load its page again")
+        return self._request_selected_offer(caller, number, form.get("offer", ""))
 
-        def request_offered_change(caller: Caller) -> Change:
-            incident = self._incidents.get(caller.principal, id)
-            turn = load_triage_turn(self._context.runtime, incident, self._incidents.settings.principal)
-            if turn is None or turn.number != number:
-                raise NotFound("the incident was looked at again since", hint="load its page again")
-            return self._request_selected_offer(caller, number, offer_field)
-
-        return await self._request_change_and_redirect(request, request_offered_change)
-
-    async def request_change_undo(self, request: Request, id: str) -> Response:
+    def request_change_undo(self, request: Request, id: str) -> Response:
         """Request a new change that undoes the given change."""
         from interlock.agent.changes.offers.requests import request_undo
 
-        runtime = self._context.runtime
-        return await self._request_change_and_redirect(
-            request, lambda caller: request_undo(runtime, caller.principal, id, (caller.identity.alias,))[0]
-        )
+        return self._request_next_change(request, id, request_undo)
 
-    async def request_change_again(self, request: Request, id: str) -> Response:
+    def request_change_again(self, request: Request, id: str) -> Response:
         """Request a stale change anew."""
         from interlock.agent.changes.offers.requests import request_stale_change_again
 
-        def request_change(caller: Caller) -> Change:
-            alias_ids = (caller.identity.alias,)
-            change, _ = request_stale_change_again(self._context.runtime, caller.principal, id, alias_ids)
-            return change
+        return self._request_next_change(request, id, request_stale_change_again)
 
-        return await self._request_change_and_redirect(request, request_change)
-
-    async def withdraw_open_request(self, request: Request, id: str) -> Response:
+    def withdraw_open_request(self, request: Request, id: str) -> Response:
         from interlock.agent.changes.offers.open_requests import withdraw_request
 
-        return await self._request_change_and_redirect(
-            request, lambda caller: withdraw_request(self._context.runtime, caller.principal, id)
-        )
+        caller = self._authenticate_requester(request)
+        return _redirect_to_change(withdraw_request(self._context.runtime, caller.principal, id))
 
-    async def request_early_end(self, request: Request, id: str) -> Response:
-        return await self._request_other_end(request, "end-change", id)
-
-    async def request_keeping(self, request: Request, id: str) -> Response:
-        return await self._request_other_end(request, "keep-change", id)
-
-    async def _request_other_end(self, request: Request, action: str, id: str) -> Response:
+    def request_early_end(self, request: Request, id: str) -> Response:
         from interlock.agent.changes.offers.endings import request_other_end
 
-        def request_change(caller: Caller) -> Change:
-            alias_ids = (caller.identity.alias,)
-            return request_other_end(action, self._context.runtime, caller.principal, id, alias_ids)[0]
+        return self._request_next_change(request, id, partial(request_other_end, "end-change"))
 
-        return await self._request_change_and_redirect(request, request_change)
+    def request_keeping(self, request: Request, id: str) -> Response:
+        from interlock.agent.changes.offers.endings import request_other_end
 
-    def _request_selected_offer(self, caller: Caller, turn_number: int, offer_field: str) -> Change:
+        return self._request_next_change(request, id, partial(request_other_end, "keep-change"))
+
+    def _request_next_change(
+        self, request: Request, earlier_id: str, request_change: Callable[..., tuple[Change, bool]]
+    ) -> Response:
+        caller = self._authenticate_requester(request)
+        change, _ = request_change(
+            self._context.runtime, caller.principal, earlier_id, (caller.identity.alias,)
+        )
+        return _redirect_to_change(change)
+
+    def _request_selected_offer(self, caller: Caller, turn_number: int, offer_field: str) -> Response:
         from interlock.agent.changes.offers.requests import request_offered_change
 
         index_text, _, digest = offer_field.partition("-")
@@ -174,17 +159,17 @@ class OfferRoutes:
             int(index_text) if is_index else -1,
             (caller.identity.alias,),
         )
-        return change
+        return _redirect_to_change(change)
 
-    async def _request_change_and_redirect(
-        self, request: Request, request_change: Callable[[Caller], Change]
-    ) -> Response:
-        def redirect_to_requested_change(caller: Caller) -> Response:
-            if not caller.has_scope("request"):
-                raise PolicyDenied("this token lacks the scope request", rule="token-scope")
-            if caller.principal.surface == "cli":  # the local user, where nobody signs in
-                principal = replace(caller.principal, surface="web")
-                caller = replace(caller, identity=replace(caller.identity, principal=principal))
-            return RedirectResponse(f"/changes/{quote(request_change(caller).id)}", 303)
+    def _authenticate_requester(self, request: Request) -> Caller:
+        caller = self._context.authenticate_reader(request)
+        if not caller.has_scope("request"):
+            raise PolicyDenied("this token lacks the scope request", rule="token-scope")
+        if caller.principal.surface == "cli":  # the local user, where nobody signs in
+            principal = replace(caller.principal, surface="web")
+            caller = replace(caller, identity=replace(caller.identity, principal=principal))
+        return caller
 
-        return await self._context.serve_authenticated_page(request, redirect_to_requested_change)
+
+def _redirect_to_change(change: Change) -> Response:
+    return RedirectResponse(f"/changes/{quote(change.id)}", 303)

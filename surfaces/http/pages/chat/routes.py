@@ -41,13 +41,13 @@ from interlock.surfaces.http.pages.chat.conversation_page import (
     select_turn_page,
 )
 from interlock.surfaces.http.pages.chat.current_problems import CurrentProblemsCache
-from interlock.surfaces.http.pages.chat.evidence import render_evidence_article, render_evidence_page
+from interlock.surfaces.http.pages.chat.evidence import render_evidence_article
 from interlock.surfaces.http.pages.chat.home import (
     render_current_problems,
     render_fleet_problems,
     render_home_page,
 )
-from interlock.surfaces.http.pages.chat.incident import render_incident_page
+from interlock.surfaces.http.pages.chat.incident import build_incident_page
 from interlock.surfaces.http.pages.chat.markdown import render_turn_as_markdown
 from interlock.surfaces.http.pages.chat.sharing import (
     find_turn_of_file_link,
@@ -55,10 +55,9 @@ from interlock.surfaces.http.pages.chat.sharing import (
     render_shared_by_note,
 )
 from interlock.surfaces.http.pages.filters import PAGE_SIZE, ListFilter
-from interlock.surfaces.http.pages.html import EMPTY_HTML
-from interlock.surfaces.http.pages.layout import render_page, split_at_stream_marker
-from interlock.surfaces.http.pages.navigation import CHAT_NAV
-from interlock.surfaces.http.pages.responses import build_html_response, read_form
+from interlock.surfaces.http.pages.html import EMPTY_HTML, render_tag
+from interlock.surfaces.http.pages.layout import split_at_stream_marker
+from interlock.surfaces.http.pages.responses import PostedForm, build_html_response, read_form
 from interlock.surfaces.http.pages.style import ATTACHMENTS_SCRIPT, CHAT_SCRIPT_HEADERS
 from interlock.surfaces.questions.unanswered import (
     STOPPED_KEY_PREFIX,
@@ -99,7 +98,7 @@ class ChatPages:
 
     async def show_home_page(self, request: Request) -> Response:
         """Send the question form at once, then stream the current problems as soon as they are known."""
-        caller = await self._context.authenticate_caller(request)
+        caller = await run_in_threadpool(self._context.authenticate_reader, request)
         conversation = generate_conversation_id()
         before, after = split_at_stream_marker(
             await run_in_threadpool(self._render_home_for_caller, caller, conversation)
@@ -129,7 +128,7 @@ class ChatPages:
     async def answer_question(self, request: Request) -> Response:
         """Answer the question in the submitted form, and stream the progress."""
         form = await read_form(request)
-        caller = await self._context.authenticate_caller(request)
+        caller = await run_in_threadpool(self._context.authenticate_reader, request)
         conversation_id = form.get("conversation") or generate_conversation_id()
         if len(conversation_id) > MAX_CONVERSATION_ID_LENGTH:
             raise BadInput(f"a conversation's id has at most {MAX_CONVERSATION_ID_LENGTH} characters")
@@ -139,173 +138,132 @@ class ChatPages:
         )
         return await self._context.stream_answer_page(caller, question, question.text)
 
-    async def stop_question(self, request: Request) -> Response:
+    def stop_question(self, request: Request, form: PostedForm) -> Response:
         """Stop the question with the form's `id` or idempotency `key`. The status is 204 if it had not arrived."""
-        form = await read_form(request)
+        caller = self._context.authenticate_reader(request)
+        questions, asker = self._context.questions, caller.principal
+        if key := form.get("key"):
+            receipt = questions.find_or_block_question(caller, key)
+        else:
+            receipt = questions.client.receipts.get(form.get("id", ""), asker)
+        if not receipt.conversation:
+            return Response(status_code=204)
+        if receipt.is_open:
+            stop_and_keep_question(self._context.runtime, questions.client, receipt, asker)
+        return RedirectResponse(f"/conversations/{quote(receipt.conversation)}#newest", 303)
 
-        def stop_and_redirect(caller: Caller) -> Response:
-            questions, asker = self._context.questions, caller.principal
-            if key := form.get("key"):
-                receipt = questions.find_or_block_question(caller, key)
-            else:
-                receipt = questions.client.receipts.get(form.get("id", ""), asker)
-            if not receipt.conversation:
-                return Response(status_code=204)
-            if receipt.is_open:
-                stop_and_keep_question(self._context.runtime, questions.client, receipt, asker)
-            return RedirectResponse(f"/conversations/{quote(receipt.conversation)}#newest", 303)
+    def show_conversation_list(self, request: Request) -> Response:
+        caller = self._context.authenticate_reader(request)
+        list_filter = ListFilter(request.query_params)
+        rows = self._context.runtime.conversations.search_conversations(
+            caller.principal, list_filter.words, before=list_filter.before_number, limit=PAGE_SIZE + 1
+        )
+        rows, page_links = list_filter.take_page(LIST_PATH, rows, lambda row: row[0])
+        return self._context.build_page_response(
+            caller,
+            LIST_TITLE,
+            list_filter.render_form(LIST_PATH, "your questions"),
+            render_conversation_list([first_turn for _, first_turn in rows], SystemClock().now()),
+            page_links if rows else list_filter.render_no_match_note(LIST_PATH, "conversations"),
+            main_class="narrow",
+        )
 
-        return await self._context.serve_authenticated_page(request, stop_and_redirect)
-
-    async def show_conversation_list(self, request: Request) -> Response:
-        def build_list_response(caller: Caller) -> Response:
-            list_filter = ListFilter(request.query_params)
-            rows = self._context.runtime.conversations.search_conversations(
-                caller.principal, list_filter.words, before=list_filter.before_number, limit=PAGE_SIZE + 1
-            )
-            rows, page_links = list_filter.take_page(LIST_PATH, rows, lambda row: row[0])
-            markup = render_page(
-                LIST_TITLE,
-                list_filter.render_form(LIST_PATH, "your questions"),
-                render_conversation_list([first_turn for _, first_turn in rows], SystemClock().now()),
-                page_links if rows else list_filter.render_no_match_note(LIST_PATH, "conversations"),
-                site=self._context.build_site_for_caller(caller),
-                viewer_id=caller.principal.id,
-                current_nav_item=CHAT_NAV,
-                include_script=True,
-                main_class="narrow",
-            )
-            return build_html_response(markup, headers=CHAT_SCRIPT_HEADERS)
-
-        return await self._context.serve_authenticated_page(request, build_list_response)
-
-    async def show_conversation(self, request: Request, name: str) -> Response:
+    def show_conversation(self, request: Request, name: str) -> Response:
         """Show a conversation that the reader owns or that its owner has shared. A triage leads to its incident."""
+        caller = self._context.authenticate_reader(request)
+        context, reader = self._context, caller.principal
+        list_filter = ListFilter(request.query_params)
+        # The queue is read first, so that a question that is answered meanwhile is in one of the two.
+        unanswered = list_unanswered_questions(context.questions.client, name, reader)
+        try:
+            turns = context.load_turns(name, reader, MAX_TURNS if request.query_params else PAGE_SIZE + 1)
+        except Forbidden:
+            incident_id = self._incidents.incidents.find_id_by_conversation(name)
+            if incident_id is None:
+                raise
+            visible_incident = self._incidents.get(reader, incident_id)
+            return RedirectResponse(f"/incidents/{quote(visible_incident.id)}", 303)
+        if not (turns or unanswered):
+            raise NotFound("there is no such conversation", hint="it may have passed its retention")
+        answered_ids = {view.turn.key.removeprefix(STOPPED_KEY_PREFIX) for view in turns}
+        unanswered = [question for question in unanswered if question.receipt.id not in answered_ids]
+        markup = self._render_conversation(
+            caller, name, context.attach_changes(turns, caller), unanswered, list_filter
+        )
+        return build_html_response(markup, headers=CHAT_SCRIPT_HEADERS)
 
-        def build_conversation_response(caller: Caller) -> Response:
-            context, reader = self._context, caller.principal
-            list_filter = ListFilter(request.query_params)
-            # The queue is read first, so that a question that is answered meanwhile is in one of the two.
-            unanswered = list_unanswered_questions(context.questions.client, name, reader)
-            try:
-                turns = context.load_turns(name, reader, MAX_TURNS if request.query_params else PAGE_SIZE + 1)
-            except Forbidden:
-                incident_id = self._incidents.incidents.find_id_by_conversation(name)
-                if incident_id is None:
-                    raise
-                visible_incident = self._incidents.get(reader, incident_id)
-                return RedirectResponse(f"/incidents/{quote(visible_incident.id)}", 303)
-            if not (turns or unanswered):
-                raise NotFound("there is no such conversation", hint="it may have passed its retention")
-            answered_ids = {view.turn.key.removeprefix(STOPPED_KEY_PREFIX) for view in turns}
-            unanswered = [question for question in unanswered if question.receipt.id not in answered_ids]
-            markup = self._render_conversation(
-                caller, name, context.attach_changes(turns, caller), unanswered, list_filter
-            )
-            return build_html_response(markup, headers=CHAT_SCRIPT_HEADERS)
-
-        return await self._context.serve_authenticated_page(request, build_conversation_response)
-
-    async def update_conversation_sharing(self, request: Request, name: str) -> Response:
+    def update_conversation_sharing(self, request: Request, form: PostedForm, name: str) -> Response:
         """Share the reader's own conversation up to the turn in the form field `until`.
 
         The value 0 stops sharing.
         """
-        until = (await read_form(request)).get("until", "")
+        caller = self._context.authenticate_reader(request)
+        until = form.get("until", "")
+        runtime = self._context.runtime
+        turn_numbers = [
+            str(turn.number) for turn in runtime.conversations.list_recent_turns(name, caller.principal)
+        ]
+        if not turn_numbers or until not in ("0", *turn_numbers):
+            raise NotFound("there is no such answer", hint="load the conversation again")
+        runtime.audit.append(
+            "conversation.shared",
+            {"principal": caller.principal.id, "conversation": name, "until": int(until)},
+            beside=lambda connection: share_conversation_up_to_turn(connection, name, int(until)),
+        )
+        return RedirectResponse(f"/conversations/{quote(name)}#newest", 303)
 
-        def store_sharing_and_redirect(caller: Caller) -> Response:
-            runtime = self._context.runtime
-            turn_numbers = [
-                str(turn.number) for turn in runtime.conversations.list_recent_turns(name, caller.principal)
-            ]
-            if not turn_numbers or until not in ("0", *turn_numbers):
-                raise NotFound("there is no such answer", hint="load the conversation again")
-            runtime.audit.append(
-                "conversation.shared",
-                {"principal": caller.principal.id, "conversation": name, "until": int(until)},
-                beside=lambda connection: share_conversation_up_to_turn(connection, name, int(until)),
-            )
-            return RedirectResponse(f"/conversations/{quote(name)}#newest", 303)
-
-        return await self._context.serve_authenticated_page(request, store_sharing_and_redirect)
-
-    async def export_answer_as_markdown(self, request: Request, name: str, number: int) -> Response:
+    def export_answer_as_markdown(self, request: Request, name: str, number: int) -> Response:
         """Return one answer as Markdown, for pasting elsewhere."""
+        caller = self._context.authenticate_reader(request)
+        return PlainTextResponse(
+            render_turn_as_markdown(self._context.load_turn(name, number, caller.principal))
+        )
 
-        def build_markdown_response(caller: Caller) -> Response:
-            return PlainTextResponse(
-                render_turn_as_markdown(self._context.load_turn(name, number, caller.principal))
-            )
-
-        return await self._context.serve_authenticated_page(request, build_markdown_response)
-
-    async def download_patch(self, request: Request, name: str, number: int) -> Response:
+    def download_patch(self, request: Request, name: str, number: int) -> Response:
         """Return the patch of an answer's draft."""
+        caller = self._context.authenticate_reader(request)
+        draft = self._context.load_turn(name, number, caller.principal).answer.draft
+        if draft is None:
+            raise NotFound("this answer has no draft")
+        return PlainTextResponse(
+            draft.patch, headers={"content-disposition": f'attachment; filename="draft-{number}.patch"'}
+        )
 
-        def build_patch_response(caller: Caller) -> Response:
-            draft = self._context.load_turn(name, number, caller.principal).answer.draft
-            if draft is None:
-                raise NotFound("this answer has no draft")
-            return PlainTextResponse(
-                draft.patch, headers={"content-disposition": f'attachment; filename="draft-{number}.patch"'}
-            )
-
-        return await self._context.serve_authenticated_page(request, build_patch_response)
-
-    async def download_table(self, request: Request, name: str, number: int, item: str) -> Response:
+    def download_table(self, request: Request, name: str, number: int, item: str) -> Response:
         """Return a table of an answer as a CSV file. `item` is the global id of its evidence."""
+        caller = self._context.authenticate_reader(request)
+        runtime = self._context.runtime
+        turn = find_turn_of_file_link(runtime, number, item, caller.principal)
+        turn = turn or self._context.load_turn(name, number, caller.principal).turn
+        answer = turn.answer
+        display_ids = [evidence.id for evidence in answer.evidence if evidence.ref == item]
+        table = next((table for table in answer.tables if table.display_id in display_ids), None)
+        if table is None:
+            raise NotFound("this answer has no such table")
+        runtime.audit.note("evidence.read", {"principal": caller.principal.id, "evidence": item})
+        headers = {"content-disposition": f'attachment; filename="{format_csv_name(turn, table)}"'}
+        return Response(render_csv(table).encode(CSV_FILE_ENCODING), media_type="text/csv", headers=headers)
 
-        def build_csv_response(caller: Caller) -> Response:
-            runtime = self._context.runtime
-            turn = find_turn_of_file_link(runtime, number, item, caller.principal)
-            turn = turn or self._context.load_turn(name, number, caller.principal).turn
-            answer = turn.answer
-            display_ids = [evidence.id for evidence in answer.evidence if evidence.ref == item]
-            table = next((table for table in answer.tables if table.display_id in display_ids), None)
-            if table is None:
-                raise NotFound("this answer has no such table")
-            runtime.audit.note("evidence.read", {"principal": caller.principal.id, "evidence": item})
-            headers = {"content-disposition": f'attachment; filename="{format_csv_name(turn, table)}"'}
-            return Response(
-                render_csv(table).encode(CSV_FILE_ENCODING), media_type="text/csv", headers=headers
-            )
-
-        return await self._context.serve_authenticated_page(request, build_csv_response)
-
-    async def show_evidence(
+    def show_evidence(
         self, request: Request, name: str, number: int, item: str, statement: int | None = None
     ) -> Response:
         """Show one piece of evidence, and highlight the lines that support `statement`."""
+        caller = self._context.authenticate_reader(request)
+        turn = self._context.load_turn(name, number, caller.principal)
+        evidence = turn.answer.find_evidence(item)
+        if evidence is None:
+            raise NotFound(f"this answer cites no evidence {item!r}")
+        article = render_evidence_article(self._context.runtime, caller.principal, turn, evidence, statement)
+        back_link = render_tag("p", render_tag("a", "Back to the answer", href=turn.conversation_url))
+        return self._context.build_page_response(
+            caller, f"Evidence {item}", back_link, article, heading=EMPTY_HTML
+        )
 
-        def build_evidence_response(caller: Caller) -> Response:
-            turn = self._context.load_turn(name, number, caller.principal)
-            evidence = turn.answer.find_evidence(item)
-            if evidence is None:
-                raise NotFound(f"this answer cites no evidence {item!r}")
-            article = render_evidence_article(
-                self._context.runtime, caller.principal, turn, evidence, statement
-            )
-            markup = render_evidence_page(
-                turn,
-                article,
-                item,
-                site=self._context.build_site_for_caller(caller),
-                user_id=caller.principal.id,
-            )
-            return build_html_response(markup, headers=CHAT_SCRIPT_HEADERS)
-
-        return await self._context.serve_authenticated_page(request, build_evidence_response)
-
-    async def show_incident(self, request: Request, name: str, number: int) -> Response:
+    def show_incident(self, request: Request, name: str, number: int) -> Response:
         """Show the incident that an answer describes."""
-
-        def build_incident_response(caller: Caller) -> Response:
-            turn = self._context.load_turn(name, number, caller.principal, changes_for=caller)
-            return build_html_response(
-                render_incident_page(self._context, caller, turn), headers=CHAT_SCRIPT_HEADERS
-            )
-
-        return await self._context.serve_authenticated_page(request, build_incident_response)
+        caller = self._context.authenticate_reader(request)
+        turn = self._context.load_turn(name, number, caller.principal, changes_for=caller)
+        return build_incident_page(self._context, caller, turn)
 
     def _render_conversation(
         self,

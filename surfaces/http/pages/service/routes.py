@@ -70,12 +70,12 @@ class ServicePages:
 
     async def show_health_page(self, request: Request) -> Response:
         """Show the findings of `interlock doctor`."""
-        caller = await self._authenticate_operator(request, HEALTH_NAV)
+        caller = await run_in_threadpool(self._authenticate_operator, request, HEALTH_NAV)
         return await self._stream_service_page(caller, HEALTH_NAV, self._render_health)
 
     async def show_audit_log(self, request: Request, verify: bool = False) -> Response:
         """Show a page of audit records. With `verify`, also check that the whole audit log is intact."""
-        caller = await self._authenticate_operator(request, AUDIT_NAV)
+        caller = await run_in_threadpool(self._authenticate_operator, request, AUDIT_NAV)
         audit_reader = await run_in_threadpool(
             AuditReader, self._context, caller.principal, request.query_params
         )
@@ -83,17 +83,15 @@ class ServicePages:
             caller, AUDIT_NAV, partial(self._render_audit_log, audit_reader, verify=verify)
         )
 
-    async def download_audit_log(
-        self, request: Request, format: Literal["csv", "jsonl"] = "jsonl"
-    ) -> Response:
-        caller = await self._authenticate_operator(request, AUDIT_NAV)
+    def download_audit_log(self, request: Request, format: Literal["csv", "jsonl"] = "jsonl") -> Response:
+        caller = self._authenticate_operator(request, AUDIT_NAV)
         search = {**request.query_params, "before": ""}
-        audit_reader = await run_in_threadpool(AuditReader, self._context, caller.principal, search)
-        return await run_in_threadpool(build_audit_download, audit_reader, is_csv=format == "csv")
+        audit_reader = AuditReader(self._context, caller.principal, search)
+        return build_audit_download(audit_reader, is_csv=format == "csv")
 
     async def show_knowledge_page(self, request: Request) -> Response:
         """Show the indexed sources, the stale pages and the unanswered questions."""
-        caller = await self._context.authenticate_caller(request)
+        caller = await run_in_threadpool(self._context.authenticate_reader, request)
         return await self._stream_service_page(
             caller, KNOWLEDGE_NAV, partial(self._render_knowledge_overview, caller)
         )
@@ -117,9 +115,9 @@ class ServicePages:
             caller, chunks, media_type=HTML_MEDIA_TYPE, headers=TIMES_SCRIPT_HEADERS
         )
 
-    async def _authenticate_operator(self, request: Request, nav_entry: NavigationItem) -> Caller:
-        caller = await self._context.authenticate_caller(request)
-        if not await run_in_threadpool(self._context.auth.roles.is_operator, caller):
+    def _authenticate_operator(self, request: Request, nav_entry: NavigationItem) -> Caller:
+        caller = self._context.authenticate_reader(request)
+        if not self._context.auth.roles.is_operator(caller):
             command = "interlock doctor" if nav_entry == HEALTH_NAV else "interlock audit tail"
             raise PolicyDenied(
                 f"{nav_entry.name} is shown to the person who runs this service, and to policy.access.operate",
