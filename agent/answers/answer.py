@@ -73,11 +73,8 @@ class CheckedReply:
     limits: tuple[str, ...] = ()
     subjects: tuple[str, ...] = ()
     parts: tuple[Part, ...] = ()
-    diagnosis_id: str | None = None
-    """Display id of the diagnosis whose verdict goes with this reply.
-
-    It is '' if there is none, and None if the model does not specify one.
-    """
+    diagnosis_id: str = ""
+    """Display id of the diagnosis whose verdict goes with this reply, if any."""
     sections: tuple[Sentences, ...] = ()
     commands: tuple[Command, ...] = ()
     """The fix that the user typed as a fixed phrase."""

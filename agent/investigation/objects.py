@@ -153,7 +153,7 @@ class CitedObject:
         """
         notes = [
             annotation
-            for annotation in self._list_human_written_metadata("annotations")
+            for annotation in self._list_human_annotations()
             if len(annotation.value.split()) >= _MIN_NOTE_WORDS
             and annotation.value.lstrip()[0] not in "{[<"
             and not any(word in annotation.key for word in _OWNER_KEY_WORDS)
@@ -162,13 +162,13 @@ class CitedObject:
         facts = self.cite_fields(f"metadata.annotations.{_CHANGE_CAUSE_KEY}") if self.is_paused else ()
         return next(iter(notes), Annotation("change-cause", cause, facts[0]) if cause and facts else None)
 
-    def _list_human_written_metadata(self, metadata_field: str) -> list[Annotation]:
+    def _list_human_annotations(self) -> list[Annotation]:
         return [
             Annotation(key.rpartition("/")[2], value, fact)
-            for key, value in self.fields.get_string_map("metadata", metadata_field).items()
+            for key, value in self.fields.annotations.items()
             if value
             and (key.endswith("/description") or not key.partition("/")[0].endswith(_TOOL_KEY_DOMAINS))
-            for fact in self.cite_fields(f"metadata.{metadata_field}.{key}")
+            for fact in self.cite_fields(f"metadata.annotations.{key}")
         ]
 
 
@@ -179,7 +179,6 @@ class JobRun:
     ref: ObjectRef
     state: RunState
     start: datetime | None
-    end: datetime | None
     facts: tuple[Fact, ...]
 
 
@@ -200,7 +199,6 @@ def parse_job_run(job: CitedObject) -> JobRun:
         job.ref,
         state,
         fields.get_time("status", "startTime") or fields.created_at,
-        fields.get_time("status", "completionTime"),
         job.cite_fields("status.startTime", "status.completionTime", "status.succeeded", "status.failed")
         or job.existence_facts,
     )

@@ -99,24 +99,15 @@ def build_alert_from_quotes(evidence: Evidence, reader: Reader) -> dict[str, Jso
 
 def select_referenced_alert(
     quotes_by_origin: Mapping[Origin, Evidence], reader: Reader
-) -> tuple[Evidence, dict[str, JsonValue]] | None:
-    """Return the quoted chat text that the word "this" in a question refers to, with its alert fields.
-
-    The first quote that names a cluster object is preferred, but thread replies never replace an app's post.
-    Otherwise an attachment or an app's post is used. Return None if there is neither.
-    """
-    alerts = [
-        (origin, evidence, build_alert_from_quotes(evidence, reader))
-        for origin, evidence in quotes_by_origin.items()
-    ]
-    # Replies under an alert do not replace the alert, even if the alert names no object.
-    non_thread_alerts = [candidate for candidate in alerts if candidate[0] != "thread"]
-    labeled_alerts = [
-        candidate
-        for candidate in alerts
-        if candidate[2]["labels"] and (candidate[0] != "thread" or "app" not in quotes_by_origin)
-    ]
-    return next(((evidence, fields) for _, evidence, fields in (*labeled_alerts, *non_thread_alerts)), None)
+) -> dict[str, JsonValue] | None:
+    """Return the first quote that names an object or a namespace, as an alert."""
+    for origin, evidence in quotes_by_origin.items():
+        # Replies under an alert do not replace the alert, even if the alert names no object.
+        if origin != "thread" or "app" not in quotes_by_origin:
+            alert = build_alert_from_quotes(evidence, reader)
+            if alert["labels"]:
+                return alert
+    return None
 
 
 def _infer_target_labels(text: str, stated_namespace: str, reader: Reader) -> dict[str, str]:

@@ -114,7 +114,7 @@ class Reader:
         runs = [parse_job_run(job) for job in map(self.get_object, jobs) if job.display]
         return sorted(runs, key=lambda run: run.start or self.now, reverse=True)
 
-    def search_passages(self, words: Sequence[str], namespace: str = "", name: str = "") -> list[Passage]:
+    def search_passages(self, words: Sequence[str]) -> list[Passage]:
         """Return the settings, annotations, events and log lines that contain one of the words or a synonym.
 
         If `words` is empty, return them unfiltered. At most `_MAX_PASSAGES` are returned.
@@ -122,16 +122,10 @@ class Reader:
         from interlock.agent.investigation.search import parse_search_passages
 
         synonym_groups: list[JsonValue] = ["|".join(list_synonyms(word)) for word in words[:40]]
-        return parse_search_passages(
-            self.calls.call_tool(
-                "kubernetes_search",
-                words=synonym_groups,
-                similar=True,
-                namespace=namespace,
-                name=name,
-                limit=_MAX_PASSAGES,
-            )
+        call = self.calls.call_tool(
+            "kubernetes_search", words=synonym_groups, similar=True, limit=_MAX_PASSAGES
         )
+        return parse_search_passages(call)
 
     def list_recent_changes(self, namespace: str = "", minutes: int = MONTH_MINUTES) -> list[CitedChange]:
         """Return the cluster changes of the last `minutes` minutes, newest first."""

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from dataclasses import dataclass
-from datetime import datetime
 from functools import cached_property
 
 from interlock.agent.answers.citations.sentences import quote_evidence_line
@@ -33,7 +32,6 @@ class Passage:
     workload: ObjectRef | None
     key: str
     value: str
-    at: datetime | None
     fact: Fact
     file: str = ""
 
@@ -120,7 +118,6 @@ def parse_search_passages(call: CompletedCall) -> list[Passage]:
             parse_object_ref(statement.workload),
             statement.label or "",
             statement.content or statement.text,
-            statement.at,
             call.build_fact(format_search_statement(statement)),
             statement.file or "",
         )

@@ -13,7 +13,6 @@ from interlock.agent.spend import Spend
 from interlock.agent.turn.inquiry import Inquiry
 from interlock.agent.turn.outcome import Outcome
 from interlock.agent.turn.reads import TurnReads
-from interlock.agent.turn.reply_evidence import select_diagnosis
 from interlock.agent.turn.services import TurnServices
 from interlock.core.source_outages import limit_source_wait
 
@@ -37,7 +36,7 @@ def build_charts(
     evidence = select_chart_evidence(reads.evidence, {*cited_ids, *outcome.named_series})
     diagnosis = None
     if verdict and verdict.state != "healthy" and not (is_built_in and finding.suspect):
-        diagnosis = select_diagnosis(reads.evidence, reply)
+        diagnosis = reads.evidence.find_by_display_id(reply.diagnosis_id)
     elif verdict is None:
         diagnosis = evidence.get(finding.diagnosis_id)
     if list_available_metric_tools(reads.tool_runner) and not any(

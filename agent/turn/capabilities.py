@@ -155,7 +155,6 @@ def _build_reply(brief: str, parts: Sequence[Part]) -> CheckedReply:
         claims=[],
         brief=brief,
         parts=tuple(parts),
-        diagnosis_id="",
     )
 
 

@@ -137,9 +137,7 @@ class ModelInvestigation:
             step_marks = read_step_marks(reply.text) | (read_step_marks(text) & {"stopped"})
         elif named_forms:
             text = f"See {', '.join(named_forms)}."
-            reply = CheckedReply(
-                text, claims=[], brief=text, diagnosis_id="", rejects_diagnosis=True, named_forms=named_forms
-            )
+            reply = CheckedReply(text, claims=[], brief=text, rejects_diagnosis=True, named_forms=named_forms)
         else:
             from interlock.agent.turn.fallback import build_budget_exhausted_reply
 

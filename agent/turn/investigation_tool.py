@@ -178,8 +178,7 @@ class Investigator:
             return None
         if any(mention.is_exact for mention in reader.names.find_object_mentions(subject)):
             return None
-        quoted_alert = select_referenced_alert(self.reads.quoted_evidence, reader)
-        return quoted_alert[1] if quoted_alert and quoted_alert[1]["labels"] else None
+        return select_referenced_alert(self.reads.quoted_evidence, reader)
 
     def _append_default_namespace(self, text: str, reader: Reader) -> str:
         """Return the text, with the default namespace appended if it names no object or namespace."""

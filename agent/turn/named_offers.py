@@ -110,9 +110,7 @@ def withdraw_corrected_requests(requester: ChangeRequester, request: FixReport, 
         new_change = replace(change, action=request.action, args=request.args, cluster=cluster)
         if request.args.items() <= change.args.items() or not is_correction(new_change, change):
             continue
-        if withdraw_own_request(
-            requester.runtime, record.reader, change, record.conversation, note=note, stops_run=True
-        ):
+        if withdraw_own_request(requester.runtime, record.reader, change, record.conversation, note=note):
             outcome = "is withdrawn" if change.is_open else "has started, and gets no further step"
             notices.append(f"{change.id} {outcome}, because you asked for another value.")
     requester.notices += tuple(notices)

@@ -193,4 +193,4 @@ def _list_previous_subjects(inquiry: Inquiry) -> list[str]:
 
 def _build_reply(inquiry: Inquiry, brief: str) -> CheckedReply:
     subjects = tuple(_list_previous_subjects(inquiry))
-    return CheckedReply(text=brief, claims=[], brief=brief, diagnosis_id="", subjects=subjects)
+    return CheckedReply(text=brief, claims=[], brief=brief, subjects=subjects)

@@ -37,7 +37,6 @@ from interlock.agent.turn.reply_evidence import (
     DIAGNOSIS_TOOL,
     derive_turn_finding,
     has_file_locator,
-    select_diagnosis,
 )
 from interlock.agent.turn.services import TurnServices
 from interlock.core.clock import format_short_age
@@ -67,7 +66,7 @@ class AnswerBuilder:
         reads = self.reads
         outcome = self.outcome
         reply = outcome.reply
-        diagnosis = select_diagnosis(reads.evidence, reply)
+        diagnosis = reads.evidence.find_by_display_id(reply.diagnosis_id)
         verdict = extract_diagnosis_verdict(diagnosis, reads.evidence) if diagnosis else None
         if outcome.is_from_model:
             reads.uncited_calls += list_uncited_calls(

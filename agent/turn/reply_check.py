@@ -83,4 +83,4 @@ def check_model_reply(
     reply = add_command_cautions(reply, reviewer.contexts)
     if agrees_with_diagnosis(reply, diagnosis_id):
         return replace(reply, diagnosis_id=diagnosis_id)
-    return replace(reply, diagnosis_id="", rejects_diagnosis=True)
+    return replace(reply, rejects_diagnosis=True)

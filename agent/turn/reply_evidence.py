@@ -29,46 +29,6 @@ def has_file_locator(evidence: Evidence) -> bool:
     return any(isinstance(locator, FileLocator) for locator in evidence.locators)
 
 
-def select_diagnosis(evidence_list: EvidenceList, reply: CheckedReply) -> Evidence | None:
-    """Return the diagnosis that goes with the reply, or None.
-
-    Use the diagnosis that the reply specifies, else the one that its first claim cites, else the last one
-    about its subjects. Other diagnoses were only exploratory.
-    """
-    diagnoses = {
-        display_id: evidence
-        for display_id, evidence in evidence_list.list_with_display_ids()
-        if evidence.tool == DIAGNOSIS_TOOL
-    }
-    if reply.diagnosis_id is not None:
-        return diagnoses[reply.diagnosis_id] if reply.diagnosis_id else None
-    first_claim_ids = reply.claims[0].evidence if reply.claims else ()
-    cited_diagnoses = [diagnoses[display_id] for display_id in first_claim_ids if display_id in diagnoses]
-    candidates = (
-        cited_diagnoses
-        or [evidence for evidence in diagnoses.values() if _is_relevant_diagnosis(evidence, reply.subjects)][
-            -1:
-        ]
-    )
-    return candidates[0] if candidates else None
-
-
-def _is_relevant_diagnosis(diagnosis: Evidence, subjects: Sequence[str]) -> bool:
-    """Return whether a diagnosis belongs with an answer about `subjects`.
-
-    It does if it has an explicit scope, if `subjects` is empty, if it has no facts, or if its first fact is
-    about one of the subjects.
-    """
-    if diagnosis.args.keys() - {"cluster"} or not subjects:
-        return True
-    verdict = view_json(diagnosis.data).get_child("verdict")
-    first_facts = verdict.get_children("brief_facts")[:1]
-    return all(
-        fact.get_text("subject", "name") in {name.split("/")[-1].split()[-1] for name in subjects}
-        for fact in first_facts
-    )
-
-
 def _find_ranking_onset(evidence_list: EvidenceList) -> datetime | None:
     """Return the earliest start by which this turn ranked the changes."""
     start_times = [

@@ -5,7 +5,7 @@ from __future__ import annotations
 import os
 from collections.abc import Iterator
 from contextlib import ExitStack, contextmanager
-from dataclasses import dataclass, replace
+from dataclasses import replace
 from functools import cached_property
 from pathlib import Path
 from typing import TYPE_CHECKING
@@ -36,27 +36,20 @@ if TYPE_CHECKING:
     from interlock.core.audit.push import PushResult
 
 
-@dataclass(frozen=True)
-class _AuditResources:
-    settings: Settings
-    store: Store
-    directory: Path
-
-
 class AuditSession:
     """An open audit log, with the operations that commands perform on it."""
 
-    def __init__(self, parts: _AuditResources) -> None:
-        self._parts = parts
-        self.settings = parts.settings
-        self._audit_settings = parts.settings.get_section(AuditSettings)
-        self.store = parts.store
-        self.log: AuditLog = open_audit_log(parts.settings, parts.store, SystemClock(), parts.directory)
+    def __init__(self, settings: Settings, store: Store, directory: Path) -> None:
+        self._directory = directory
+        self.settings = settings
+        self._audit_settings = settings.get_section(AuditSettings)
+        self.store = store
+        self.log: AuditLog = open_audit_log(settings, store, SystemClock(), directory)
 
     @cached_property
     def retention(self) -> Retention:
         """The retention manager, which controls how long data is stored."""
-        return Retention(self._parts.store, SystemClock())
+        return Retention(self.store, SystemClock())
 
     @cached_property
     def _names_by_pseudonym(self) -> dict[str, str]:
@@ -78,14 +71,14 @@ class AuditSession:
         """Return the private key that signs checkpoints, and create it if it does not exist."""
         from interlock.core.audit.keys import load_or_create_signing_key
 
-        return load_or_create_signing_key(get_signing_key_path(self._audit_settings, self._parts.directory))
+        return load_or_create_signing_key(get_signing_key_path(self._audit_settings, self._directory))
 
     def verify_against_checkpoints(self, public_key: Path | None) -> tuple[Verification, list[str]]:
         """Verify the audit log against its checkpoints.
 
         Return the result and the checkpoint locations that did not respond.
         """
-        return verify_audit_log(self.log, self._audit_settings, self._parts.directory, public_key=public_key)
+        return verify_audit_log(self.log, self._audit_settings, self._directory, public_key=public_key)
 
     def write_signed_checkpoint(self) -> Checkpoint:
         """Sign a checkpoint of the current audit log and write it to every configured location.
@@ -99,7 +92,7 @@ class AuditSession:
             raise InterlockError("there are no records to seal yet")
         sealer = Sealer(
             self.load_signing_key(),
-            build_checkpoint_stores(self._audit_settings, self._parts.directory, self.store),
+            build_checkpoint_stores(self._audit_settings, self._directory, self.store),
             SystemClock(),
         )
         checkpoint = sealer.create_checkpoint(latest_records[0].seq, latest_records[0].hash)
@@ -120,7 +113,7 @@ class AuditSession:
         headers = build_bearer_header(push_settings.token)
         return AuditPusher(
             self.log,
-            self._parts.store,
+            self.store,
             SystemClock(),
             OutboundClient(headers=headers, route=self._audit_settings),
             push_settings,
@@ -143,4 +136,4 @@ def open_audit_session(
             directory = resolve_state_dir(os.environ)
         store = open_configured_store(settings, directory, must_exist=must_exist)
         stack.callback(store.close)
-        yield AuditSession(_AuditResources(settings, store, directory))
+        yield AuditSession(settings, store, directory)

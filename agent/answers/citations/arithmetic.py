@@ -12,14 +12,13 @@ import operator
 import re
 from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
 from contextlib import suppress
-from fractions import Fraction
 from itertools import permutations
 from typing import NamedTuple
 
 from interlock.agent.answers.citations.quantities import (
     QUANTITY_PATTERN,
     convert_number_words_to_digits,
-    parse_quantity,
+    parse_readings,
 )
 from interlock.agent.answers.citations.values import (
     CLOCK_PATTERN,
@@ -73,8 +72,8 @@ def extract_amounts(text: str) -> frozenset[Amount]:
         Amount("count", float(digits.replace(",", ""))) for digits in _GROUPED_DIGITS_PATTERN.findall(text)
     }
     for match in QUANTITY_PATTERN.finditer(text):
-        if (match["unit"] or match["span"]) and (quantity := parse_quantity(match)):
-            amounts.update(_convert_to_amounts(Value("number", match[0], quantity)))
+        if match["unit"] or match["span"]:
+            amounts.update(_convert_to_amounts(Value("number", match[0], parse_readings(match))))
             amounts.update(Amount("digits", float(digits)) for digits in _DIGITS_PATTERN.findall(match[0]))
     plain_text = QUANTITY_PATTERN.sub(lambda match: " " if match["unit"] or match["span"] else match[0], text)
     return frozenset(
@@ -194,11 +193,10 @@ def _combine_amounts(left: Amount, right: Amount) -> Iterator[Amount]:
 
 
 def _convert_to_amounts(value: Value) -> list[Amount]:
-    readings = value.quantity.readings if value.quantity else ()
     return [
         Amount(reading.unit, abs(float(reading.size)))
-        for reading in readings
-        if isinstance(reading.size, Fraction) and abs(reading.size) < 10**30
+        for reading in value.readings
+        if abs(reading.size) < 10**30
     ]
 
 

@@ -1,7 +1,6 @@
-"""Lists the words that state facts, their opposites, and the filler words that state no fact.
+"""Lists the words that are about one concept, and the filler words that state no fact.
 
-Each row is one concept, with the words that affirm it and the words that deny it. A word that is in neither
-table must itself occur in the evidence.
+A word and its opposite share a concept, so that both find the same lines of evidence.
 """
 
 from __future__ import annotations
@@ -14,77 +13,7 @@ def _split_into_word_set(text: str) -> frozenset[str]:
     return frozenset(text.split())
 
 
-# concept: (words that affirm it, words that deny it)
-PREDICATES: dict[str, tuple[str, str]] = {
-    "ready": ("ready readiness", "unready notready"),
-    "healthy": ("healthy health", "unhealthy degraded"),
-    "available": ("available availability", "unavailable unavailability downstreamunavailable"),
-    "reachable": ("reachable", "unreachable"),
-    "schedule": ("scheduled schedule scheduling schedulable", "unschedulable unscheduled"),
-    "exist": ("exists exist existing present found", "missing absent nonexistent notfound"),
-    "allow": ("allowed permitted authorized", "forbidden denied rejected unauthorized disallowed"),
-    "enable": ("enabled", "disabled"),
-    "know": ("known", "unknown"),
-    "valid": ("valid", "invalid"),
-    "up": (
-        "increased increase raised raise raising increasing growing grew rose higher scaleup more upgraded",
-        "decreased decrease lowered lower lowering decreasing reducing reduced reduce dropped shrank fell less fewer scaledown downgraded",
-    ),
-    "add": ("added created introduced", "removed deleted dropped-out"),
-    "start": ("started starting begun", "stopped stopping"),
-    "open": ("opened open", "closed"),
-    "compare": ("over above exceeding beyond least", "under below most"),
-    "order": ("before prior until earlier", "after later following"),
-    "success": ("succeeded success successful successfully completed complete", "unsuccessful incomplete"),
-    "recover": ("recovered recovery resolved", "unresolved"),
-    "firing": ("firing", ""),
-    "full": ("full", "empty"),
-    "fail": ("failed failing failure fails fail", ""),
-    "error": ("error errors", ""),
-    "run": ("running run", ""),
-    "pending": ("pending waiting stuck", ""),
-    "kill": ("killed kill kills", ""),
-    "evict": ("evicted eviction evicting", ""),
-    "refuse": ("refused refusing refuse", ""),
-    "accept": ("accepted", ""),
-    "timeout": ("timeout timeouts", ""),
-    "exceed": ("exceeded exceeds exceed", ""),
-    "insufficient": ("insufficient", "sufficient enough"),
-    "pressure": ("pressure", ""),
-    "scale": ("scaled scaling scale", ""),
-    "change": ("changed change changes modified updated edited", "unchanged"),
-    "restart": ("restarted restarts restart restarting", ""),
-    "terminate": ("terminated exited exit exits terminating", ""),
-    "expire": ("expired expires", ""),
-    "exhaust": ("exhausted exhaustion", ""),
-    "crash": ("crashed crashes crash crashing", ""),
-    "block": ("blocked blocking", ""),
-    "connect": ("connected", "disconnected"),
-    "resolve": ("resolve resolving resolution", "unresolvable"),
-    "bind": ("bound", "unbound"),
-    "deploy": ("deployed", ""),
-    "rollback": ("rollback", ""),
-    "preempt": ("preempted preemption", ""),
-    "drain": ("drained draining", ""),
-    "cordon": ("cordoned", "uncordoned"),
-    "drift": ("drifted drift", ""),
-    "saturated": ("saturated", ""),
-    "throttle": ("throttled throttling", ""),
-    "request": ("requested requests request", ""),
-    "limit": ("limited limits limit", ""),
-    "mount": ("mounted mount", "unmounted"),
-    "attach": ("attached attach", "detached"),
-    "new": ("newer new newest", "older old oldest"),
-    "recent": ("currently current", "previously previous last"),
-    "first": ("first", ""),
-    "high": ("highest maximum max", "lowest minimum min"),
-    "match": ("matches matching match matched", "mismatch mismatched mismatches"),
-    "conditional": ("unless", ""),
-}
-# Concepts that either happened or did not, so a count above zero affirms them. A count does not decide the
-# other concepts, which are states.
-# A field path that only contains one of these words does not affirm the state.
-SYNONYMS: dict[str, str] = {
+_WORDS_BY_CONCEPT = {
     "replica": "replica replicas",
     "use": "used use usage uses using",
     "fault": "fault",
@@ -98,6 +27,67 @@ SYNONYMS: dict[str, str] = {
     "create": "creating creation",
     "count": "count counts",
     "reject": "rejecting",
+    "ready": "ready readiness unready notready",
+    "healthy": "healthy health unhealthy degraded",
+    "available": "available availability unavailable unavailability downstreamunavailable",
+    "reachable": "reachable unreachable",
+    "schedule": "scheduled schedule scheduling schedulable unschedulable unscheduled",
+    "exist": "exists exist existing present found missing absent nonexistent notfound",
+    "allow": "allowed permitted authorized forbidden denied rejected unauthorized disallowed",
+    "enable": "enabled disabled",
+    "know": "known unknown",
+    "valid": "valid invalid",
+    "up": "increased increase raised raise raising increasing growing grew rose higher scaleup more upgraded decreased decrease lowered lower lowering decreasing reducing reduced reduce dropped shrank fell less fewer scaledown downgraded",
+    "add": "added created introduced removed deleted dropped-out",
+    "start": "started starting begun stopped stopping",
+    "open": "opened open closed",
+    "compare": "over above exceeding beyond least under below most",
+    "order": "before prior until earlier after later following",
+    "success": "succeeded success successful successfully completed complete unsuccessful incomplete",
+    "recover": "recovered recovery resolved unresolved",
+    "firing": "firing",
+    "full": "full empty",
+    "fail": "failed failing failure fails fail",
+    "error": "error errors",
+    "run": "running run",
+    "pending": "pending waiting stuck",
+    "kill": "killed kill kills",
+    "evict": "evicted eviction evicting",
+    "refuse": "refused refusing refuse",
+    "accept": "accepted",
+    "timeout": "timeout timeouts",
+    "exceed": "exceeded exceeds exceed",
+    "insufficient": "insufficient sufficient enough",
+    "pressure": "pressure",
+    "scale": "scaled scaling scale",
+    "change": "changed change changes modified updated edited unchanged",
+    "restart": "restarted restarts restart restarting",
+    "terminate": "terminated exited exit exits terminating",
+    "expire": "expired expires",
+    "exhaust": "exhausted exhaustion",
+    "crash": "crashed crashes crash crashing",
+    "block": "blocked blocking",
+    "connect": "connected disconnected",
+    "resolve": "resolve resolving resolution unresolvable",
+    "bind": "bound unbound",
+    "deploy": "deployed",
+    "rollback": "rollback",
+    "preempt": "preempted preemption",
+    "drain": "drained draining",
+    "cordon": "cordoned uncordoned",
+    "drift": "drifted drift",
+    "saturated": "saturated",
+    "throttle": "throttled throttling",
+    "request": "requested requests request",
+    "limit": "limited limits limit",
+    "mount": "mounted mount unmounted",
+    "attach": "attached attach detached",
+    "new": "newer new newest older old oldest",
+    "recent": "currently current previously previous last",
+    "first": "first",
+    "high": "highest maximum max lowest minimum min",
+    "match": "matches matching match matched mismatch mismatched mismatches",
+    "conditional": "unless",
 }
 KIND_WORDS = frozenset(
     [
@@ -163,28 +153,18 @@ def stem_word(word: str) -> str:
     return word[:-1] if word.endswith("e") and len(word) > 3 else word
 
 
-def _build_concept_table() -> dict[str, tuple[str, int, bool]]:
-    concepts_by_word: dict[str, tuple[str, int, bool]] = {}
-    for concept_key, words in SYNONYMS.items():
-        concepts_by_word.update(dict.fromkeys(words.split(), (concept_key, 1, False)))
-    for concept_key, (affirming_words, denying_words) in PREDICATES.items():
-        concepts_by_word.update(dict.fromkeys(affirming_words.split(), (concept_key, 1, True)))
-        concepts_by_word.update(dict.fromkeys(denying_words.split(), (concept_key, -1, True)))
-    return concepts_by_word
-
-
-_CONCEPTS_BY_WORD = _build_concept_table()
+_CONCEPTS_BY_WORD = {word: concept for concept, words in _WORDS_BY_CONCEPT.items() for word in words.split()}
 _FILLER_WORDS = _split_into_word_set(_FILLER_TEXT)
 
 
 @cache
-def look_up_word_concept(word: str) -> tuple[str, int, bool]:
-    """Return the comparison key of a word, its sign, and whether it is a predicate that states a fact."""
+def look_up_word_concept(word: str) -> str:
+    """Return the comparison key of a word: its concept, or else its stem."""
     lower_word = word.lower()
-    return _CONCEPTS_BY_WORD.get(lower_word) or (stem_word(lower_word), 1, False)
+    return _CONCEPTS_BY_WORD.get(lower_word) or stem_word(lower_word)
 
 
-KIND_KEYS = frozenset(look_up_word_concept(word)[0] for word in KIND_WORDS)
+KIND_KEYS = frozenset(look_up_word_concept(word) for word in KIND_WORDS)
 
 
 def is_filler_word(word: str) -> bool:

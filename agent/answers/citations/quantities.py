@@ -1,14 +1,11 @@
 """Parses numbers with units into a normal form, so that 0.5 CPU equals 500m and 5m0s equals 300 seconds.
 
-A time of day without a date matches a timestamp by hour and minute. A quantity never matches a quantity of
-another unit.
+A quantity never matches a quantity of another unit.
 """
 
 from __future__ import annotations
 
 import re
-from dataclasses import dataclass
-from datetime import UTC, datetime
 from fractions import Fraction
 from typing import NamedTuple
 
@@ -17,15 +14,7 @@ class Reading(NamedTuple):
     """One interpretation of a number: its unit family, and its size in the base unit of that family."""
 
     unit: str
-    size: Fraction | str
-
-
-@dataclass(frozen=True)
-class Quantity:
-    """A number as written, with its interpretations."""
-
-    text: str
-    readings: frozenset[Reading]
+    size: Fraction
 
 
 _BYTES_PER_UNIT = {
@@ -58,7 +47,7 @@ _CORES_PER_UNIT = {
     **dict.fromkeys(("cpu", "cpus", "core", "cores", "vcpu", "vcpus"), Fraction(1)),
     **dict.fromkeys(("millicores", "millicore", "millicpu", "m cpu", "m cpus", "m cores"), Fraction(1, 1000)),
 }
-_COUNT_UNITS = {"x": Fraction(1), "times": Fraction(1), "time": Fraction(1)}
+_COUNT_UNITS = ("x", "times", "time")
 _DIGITS_BY_NUMBER_WORD = {
     word: str(number)
     for number, word in enumerate(
@@ -107,81 +96,28 @@ QUANTITY_PATTERN = re.compile(
 )
 
 
-def _build_single_reading_set(unit: str, size: Fraction | str) -> frozenset[Reading]:
-    return frozenset({Reading(unit, size)})
-
-
-def _parse_instant(text: str) -> str:
-    timestamp = datetime.fromisoformat(re.sub(r"\s?UTC$", "Z", text).replace(",", "."))
-    timestamp = (timestamp if timestamp.tzinfo else timestamp.replace(tzinfo=UTC)).astimezone(UTC)
-    return timestamp.replace(microsecond=0).isoformat()
-
-
-def _parse_clock_time(text: str) -> str:
-    hours, _, remainder = text.partition(".")[0].partition(":")
-    return f"{hours.zfill(2)}:{remainder}"
-
-
-def _convert_to_base_units(number: str, unit: str) -> frozenset[Reading]:
-    size = Fraction(number.replace(",", ""))
-    lower_unit = unit.lower()
-    if unit == "m":
-        return frozenset({Reading("cpu", size / 1000), Reading("s", size * 60)})
-    if lower_unit in ("%", "percent"):
-        return _build_single_reading_set("%", size)
-    if unit in _BYTES_PER_UNIT:
-        return _build_single_reading_set("bytes", size * _BYTES_PER_UNIT[unit])
-    for family, factors in (("s", _SECONDS_PER_UNIT), ("cpu", _CORES_PER_UNIT), ("count", _COUNT_UNITS)):
-        if lower_unit in factors:
-            return _build_single_reading_set(family, size * factors[lower_unit])
-    lower_byte_units = {unit_name.lower(): factor for unit_name, factor in _BYTES_PER_UNIT.items()}
-    return (
-        _build_single_reading_set("bytes", size * lower_byte_units[lower_unit])
-        if lower_unit in lower_byte_units
-        else _build_single_reading_set("count", size)
-    )
-
-
-def _parse_compound_duration(text: str) -> frozenset[Reading]:
-    parts = re.findall(r"(\d+(?:\.\d+)?)(ms|[dhms])", text.lower())
-    seconds_per_unit = {**_SECONDS_PER_UNIT, "m": Fraction(60)}
-    return _build_single_reading_set(
-        "s", sum((Fraction(number) * seconds_per_unit[unit] for number, unit in parts), Fraction(0))
-    )
-
-
 def convert_number_words_to_digits(text: str) -> str:
     """Return the text with `3` for `three`."""
     return _NUMBER_WORD_PATTERN.sub(lambda match: _DIGITS_BY_NUMBER_WORD[match[0].lower()], text)
 
 
-def _parse_ratio_quantity(text: str) -> Quantity:
-    numerator, denominator = map(int, re.findall(r"\d+", convert_number_words_to_digits(text)))
-    return Quantity(text, _build_single_reading_set("ratio", f"{numerator}/{denominator}"))
+def parse_readings(match: re.Match[str]) -> tuple[Reading, ...]:
+    """Interpret a match of `QUANTITY_PATTERN`. A time, a date, a ratio and a number word have no reading."""
+    if match["span"]:
+        parts = re.findall(r"(\d+(?:\.\d+)?)(ms|[dhms])", match["span"].lower())
+        factors = {**_SECONDS_PER_UNIT, "m": Fraction(60)}
+        return (Reading("s", sum((Fraction(number) * factors[unit] for number, unit in parts), Fraction(0))),)
+    number = match["plain"] or match["bare"] or (match["times"] or "")[1:]
+    return _convert_to_base_units(Fraction(number.replace(",", "")), match["unit"] or "") if number else ()
 
 
-def parse_quantity(match: re.Match[str]) -> Quantity | None:
-    """Parse a match of `QUANTITY_PATTERN` into a quantity. Return None if the text only looks like one."""
-    text = match.group(0).strip()
-    kind = match.lastgroup if match.lastgroup not in ("unit", "wunit") else "plain"
-    try:
-        if kind == "instant":
-            return Quantity(text, _build_single_reading_set("instant", _parse_instant(match["instant"])))
-    except ValueError:
-        return None
-    if kind == "clock":
-        return Quantity(text, _build_single_reading_set("clock", _parse_clock_time(match["clock"])))
-    if kind == "date":
-        return Quantity(text, _build_single_reading_set("date", text))
-    if kind == "ratio":
-        return _parse_ratio_quantity(text)
-    if kind == "span":
-        return Quantity(text, _parse_compound_duration(text))
-    number = (
-        match["plain"]
-        or match["bare"]
-        or _DIGITS_BY_NUMBER_WORD.get((match["word"] or "").lower())
-        or text.strip("xX×")
-    )
-    readings = _convert_to_base_units(number, match["unit"] or match["wunit"] or "")
-    return Quantity(text, readings)
+def _convert_to_base_units(size: Fraction, unit: str) -> tuple[Reading, ...]:
+    if unit == "m":
+        return Reading("cpu", size / 1000), Reading("s", size * 60)
+    if unit.lower() in ("%", "percent"):
+        return (Reading("%", size),)
+    bytes_per_unit = {name.lower(): factor for name, factor in _BYTES_PER_UNIT.items()}
+    for family, factors in (("bytes", bytes_per_unit), ("s", _SECONDS_PER_UNIT), ("cpu", _CORES_PER_UNIT)):
+        if unit.lower() in factors:
+            return (Reading(family, size * factors[unit.lower()]),)
+    return (Reading("count", size),)

@@ -36,13 +36,12 @@ Role = Literal["text", "heading", "note"]
 
 @dataclass(frozen=True)
 class Sentence:
-    """A sentence without citations and emphasis, with its position in the text and its line number."""
+    """A sentence without citations and emphasis, with its position in the text."""
 
     start: int
     end: int
     text: str
     cited_ids: tuple[str, ...]
-    line_number: int = 0
     role: Role = "text"
 
 
@@ -58,7 +57,7 @@ def split_sentences(text: str) -> list[Sentence]:
     markers = [marker for line in lines if (marker := _LINE_MARKER_PATTERN.match(line))]
     steps = [_STEP_NUMBER_PATTERN.match(marker.string, marker.end()) for marker in markers]
     step_numbers = {0, *(int(step[1]) for step in steps if step)}
-    for line_number, (line, marker, step) in enumerate(zip(lines, markers, steps, strict=True)):
+    for line, marker, step in zip(lines, markers, steps, strict=True):
         offset = marker.end()
         # A bold number that belongs to no sequence may be the answer itself.
         if step and step_numbers & {int(step[1]) - 1, int(step[1]) + 1}:
@@ -82,7 +81,6 @@ def split_sentences(text: str) -> list[Sentence]:
                         position + end,
                         plain_text,
                         extract_cited_ids(raw_sentence),
-                        line_number,
                         role,
                     )
                 )

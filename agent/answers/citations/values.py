@@ -10,7 +10,7 @@ from typing import Literal
 
 from interlock.agent.answers.citations import lexicon
 from interlock.agent.answers.citations.dates import DATE_PATTERN, MONTH_REGEX, split_day_ranges
-from interlock.agent.answers.citations.quantities import QUANTITY_PATTERN, Quantity, parse_quantity
+from interlock.agent.answers.citations.quantities import QUANTITY_PATTERN, Reading, parse_readings
 
 ValueKind = Literal["quote", "code", "day", "clock", "number", "name"]
 
@@ -64,11 +64,11 @@ _COMMON_NAMES = frozenset(
 
 @dataclass(frozen=True)
 class Value:
-    """One value that the evidence must contain. A value of the kind "number" has a `quantity`."""
+    """One value that the evidence must contain. A value of the kind "number" has `readings`."""
 
     kind: ValueKind
     text: str
-    quantity: Quantity | None = None
+    readings: tuple[Reading, ...] = ()
     is_approximate: bool = False
     may_be_day: bool = False
     """Whether the number may be a day of the month: an ordinal, or any number in another language."""
@@ -118,11 +118,11 @@ def _scan_checkable_values(text: str, *, english: bool) -> Iterator[Value]:
     text = _RATIO_PATTERN.sub(r"\1 , ", _RATE_PATTERN.sub(" ; ", CLOCK_PATTERN.sub(" ", text)))
     for match in QUANTITY_PATTERN.finditer(text):
         number = match[0].strip().lstrip("+-x×")
-        if number[:1].isdigit() and (quantity := parse_quantity(match)):
+        if number[:1].isdigit():
             preceding_text = text[max(match.start() - _LOOK_BEHIND_LENGTH, 0) : match.start()]
             is_approximate = bool(_APPROXIMATION_PATTERN.search(preceding_text)) or "+" in number
             may_be_day = number in day_numbers or not english
-            yield Value("number", number, quantity, is_approximate, may_be_day=may_be_day)
+            yield Value("number", number, parse_readings(match), is_approximate, may_be_day=may_be_day)
     text = QUANTITY_PATTERN.sub(" it ", text).replace("/", " , ")
     for match in _WORD_PATTERN.finditer(text):
         preceding_text = text[max(match.start() - _LOOK_BEHIND_LENGTH, 0) : match.start()]
@@ -160,7 +160,7 @@ def _is_function_word(word: str) -> bool:
 
 
 def _is_object_kind_or_common_name(word: str) -> bool:
-    return word.lower() in _COMMON_NAMES or lexicon.look_up_word_concept(word)[0] in lexicon.KIND_KEYS
+    return word.lower() in _COMMON_NAMES or lexicon.look_up_word_concept(word) in lexicon.KIND_KEYS
 
 
 def format_time_of_day(match: re.Match[str]) -> str:
@@ -172,7 +172,7 @@ def extract_word_stems(text: str) -> frozenset[str]:
     """Return the stems of the content words of a text, including those inside identifiers."""
     words = set(re.findall(r"[^\W\d_]+", text.lower()))
     return frozenset(
-        lexicon.look_up_word_concept(word)[0]
+        lexicon.look_up_word_concept(word)
         for word in words
         if not lexicon.is_filler_word(word) and word not in lexicon.NEGATORS
     )

@@ -5,8 +5,12 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import TYPE_CHECKING
 
-from interlock.agent.changes.follow_up.jobs import start_change_follow_up
-from interlock.agent.changes.offers.requests import RequestServices, find_first_attempt, require_change_client
+from interlock.agent.changes.offers.requests import (
+    RequestServices,
+    find_first_attempt,
+    follow_new_request,
+    require_change_client,
+)
 from interlock.approvals.actions.end_change import END_ACTION
 from interlock.approvals.state.changes import generate_change_id
 from interlock.approvals.state.follow_ups import SymptomToEnd
@@ -37,6 +41,4 @@ def request_other_end(
         alias_ids=alias_ids,
         change_id=change_id,
     )
-    if change.id == change_id:
-        start_change_follow_up(runtime.store, change.id, SymptomToEnd())
-    return change, change.id == change_id
+    return follow_new_request(runtime, change, change_id, SymptomToEnd())

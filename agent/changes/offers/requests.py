@@ -229,24 +229,18 @@ def _submit_request(
     corrected_changes += old_drafts
     note = REPLACEMENT_NOTE_PREFIX + change.id if change.is_open else "its requester wants another value"
     for earlier in corrected_changes:
-        withdraw_own_request(runtime, record.reader, earlier, record.conversation, note=note, stops_run=True)
+        withdraw_own_request(runtime, record.reader, earlier, record.conversation, note=note)
     return change, is_new
 
 
 def withdraw_own_request(
-    runtime: RequestServices,
-    principal: Principal,
-    change: Change,
-    conversation: str,
-    *,
-    note: str,
-    stops_run: bool = False,
+    runtime: RequestServices, principal: Principal, change: Change, conversation: str, *, note: str
 ) -> bool:
     """Return whether the change was withdrawn. One that somebody else began in another conversation stays open."""
     if not _is_own_request(runtime, principal, change, conversation):
         return False
     try:
-        require_change_client(runtime).withdraw_change(principal, change.id, note=note, stops_run=stops_run)
+        require_change_client(runtime).withdraw_change(principal, change.id, note=note, stops_run=True)
     except (PolicyDenied, TransitionNotAllowed):
         return False
     return True
@@ -270,7 +264,7 @@ def request_undo(
     client.require_press_rule()
     change_id = change_id or generate_change_id()
     if first_attempt := find_first_attempt(client, principal, change_id):
-        return _follow_new_request(runtime, first_attempt, change_id, SymptomToEnd())
+        return follow_new_request(runtime, first_attempt, change_id, SymptomToEnd())
     change = client.get(principal, earlier_id)
     inverse = (change.outcome.inverse if change.outcome else None) or {}
     args = inverse.get("args")
@@ -293,7 +287,7 @@ def request_undo(
         request_id=change_id,
     )
     # An undo only restores the earlier state, so it is not evaluated as a fix.
-    return _follow_new_request(runtime, undo_change, change_id, SymptomToEnd())
+    return follow_new_request(runtime, undo_change, change_id, SymptomToEnd())
 
 
 def request_stale_change_again(
@@ -310,7 +304,7 @@ def request_stale_change_again(
     change_id = change_id or generate_change_id()
     _, symptom = FollowUpStore(runtime.store, SystemClock()).get(earlier_id)
     if first_attempt := find_first_attempt(client, principal, change_id):
-        return _follow_new_request(runtime, first_attempt, change_id, symptom)
+        return follow_new_request(runtime, first_attempt, change_id, symptom)
     stale_change = client.get(principal, earlier_id)
     pending_change = _find_identical_pending_change(
         runtime, principal, stale_change.action, stale_change.args
@@ -320,7 +314,7 @@ def request_stale_change_again(
             return pending_change, False
         client.require_spare_approver(principal, pending_change)
     change = client.request_again(principal, earlier_id, alias_ids=alias_ids, request_id=change_id)
-    return _follow_new_request(runtime, change, change_id, symptom)
+    return follow_new_request(runtime, change, change_id, symptom)
 
 
 def find_first_attempt(client: ChangeClient, principal: Principal, change_id: str) -> Change | None:
@@ -330,7 +324,7 @@ def find_first_attempt(client: ChangeClient, principal: Principal, change_id: st
         return None
 
 
-def _follow_new_request(
+def follow_new_request(
     runtime: RequestServices, change: Change, requested_id: str, symptom: SymptomToEnd | None
 ) -> tuple[Change, bool]:
     """Return the change and whether it is new. A request that joined another gets that one's id."""
@@ -378,7 +372,7 @@ def _get_cluster(offer: Offer) -> JsonValue:
     return offer.args.get("cluster") or direct_args.get_text("cluster")
 
 
-def require_change_client(runtime: RequestServices) -> ChangeClient:
+def require_change_client(runtime: HasApprovals) -> ChangeClient:
     if runtime.approvals is None:
         raise NotServed("changes are off", hint="set approvals.enabled")
     return runtime.approvals.change_client

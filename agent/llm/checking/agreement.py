@@ -9,7 +9,7 @@ from interlock.agent.answers.answer import UNVERIFIED_PREFIX, CheckedReply
 from interlock.agent.answers.citations.sentences import extract_cited_ids
 from interlock.agent.answers.evidence_list import EvidenceList
 from interlock.core.evidence.model import Evidence
-from interlock.core.formats.json_view import JsonView, view_json
+from interlock.core.formats.json_view import view_json
 
 _SUMMARY_LINES = 3
 
@@ -51,11 +51,7 @@ def _has_conclusion_about(diagnosis: Evidence, text: str) -> bool:
 def summarize_diagnosis(display_id: str, evidence: EvidenceList) -> str:
     """Return the conclusion of a diagnosis as one line."""
     diagnosis = evidence.find_by_display_id(display_id)
-    report = (
-        JsonView(diagnosis.data).get_string_list("report")
-        if diagnosis and isinstance(diagnosis.data, dict)
-        else []
-    )
+    report = view_json(diagnosis.data).get_string_list("report") if diagnosis else []
     return " ".join(" ".join(report[:_SUMMARY_LINES]).split())
 
 
