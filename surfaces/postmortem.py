@@ -8,11 +8,12 @@ from __future__ import annotations
 import re
 from collections.abc import Collection, Iterable, Iterator, Sequence
 from functools import partial
-from typing import TYPE_CHECKING, NamedTuple
+from typing import NamedTuple
 
 from interlock.agent.incidents.fix import describe_fix
-from interlock.agent.incidents.incident import list_fix_change_ids
+from interlock.agent.incidents.incident import Incident, list_fix_change_ids
 from interlock.agent.incidents.postmortem import Postmortem, PostmortemMoment
+from interlock.approvals.state.changes import Change
 from interlock.core.clock import format_short_age
 from interlock.core.redaction.markdown_safety import sanitize_markdown
 from interlock.core.text.invisible_chars import escape_invisible_chars
@@ -26,10 +27,6 @@ from interlock.surfaces.change_words import (
     get_state_label,
 )
 from interlock.surfaces.incidents import MAX_LISTED_ALERTS
-
-if TYPE_CHECKING:
-    from interlock.agent.incidents.incident import Incident
-    from interlock.approvals.state.changes import Change
 
 _MARKUP_PATTERN = re.compile(r"([\\`*\[\]|~]|(?<![A-Za-z0-9])_|_(?![A-Za-z0-9]))")
 _CHANGE_ID_SUFFIX_PATTERN = re.compile(r" \(chg-[0-9a-f]+\)")

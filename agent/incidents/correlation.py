@@ -18,10 +18,10 @@ from contextlib import suppress
 from dataclasses import dataclass, field
 from datetime import datetime
 from itertools import chain, zip_longest
-from typing import TYPE_CHECKING
 
 from sqlalchemy import Connection
 
+from interlock.agent.incidents.answers import IncidentServices
 from interlock.agent.incidents.cause_finder import CauseFinder, have_one_subject
 from interlock.agent.incidents.causes import (
     collect_roots,
@@ -44,9 +44,6 @@ from interlock.core.errors import NotFound
 from interlock.core.identity import Principal
 from interlock.core.messaging.leased_jobs import Job, JobQueue
 from interlock.core.processor_turn import take_turns_separately
-
-if TYPE_CHECKING:
-    from interlock.agent.incidents.answers import IncidentServices
 
 MAX_NEW_INCIDENTS = 5
 """Limit for one regrouping. The alerts of further causes stay until the next."""

@@ -13,7 +13,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
-from typing import TYPE_CHECKING, Any, TypeGuard
+from typing import Any, TypeGuard
 
 from langchain.agents import create_agent
 from langchain.agents.middleware import AgentMiddleware
@@ -26,6 +26,7 @@ from langgraph.errors import GraphRecursionError
 from pydantic import JsonValue
 
 from interlock.agent.answers.evidence_list import EvidenceList
+from interlock.agent.answers.turns import Turn
 from interlock.agent.llm.call_order import MAX_PARALLEL_TOOL_CALLS, ToolCallOrder
 from interlock.agent.llm.commands.snippets import drop_unfinished_code
 from interlock.agent.llm.evidence_text import (
@@ -56,9 +57,6 @@ from interlock.core.messaging.events import Event, StatusEvent, TextEvent, ToolF
 from interlock.core.text.wording import shorten_with_ellipsis
 from interlock.tools.registry import validate_tool_arguments
 from interlock.tools.tool import Args, Tool
-
-if TYPE_CHECKING:
-    from interlock.agent.answers.turns import Turn
 
 STEPS_PER_MODEL_CALL = 6
 """Graph steps allowed for one model call.

@@ -11,6 +11,8 @@ from importlib import import_module
 from importlib.util import find_spec
 from typing import TYPE_CHECKING, Any
 
+from pydantic import ValidationError
+
 from interlock.agent.llm.access import (
     PROVIDERS,
     ModelAccess,
@@ -178,7 +180,6 @@ def _describe_library_error(error: Exception) -> str:
 
     The input values that pydantic quotes are omitted, because they include the key.
     """
-    from pydantic import ValidationError
 
     if isinstance(error, ValidationError):
         return "; ".join(

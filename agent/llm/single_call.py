@@ -4,16 +4,14 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from dataclasses import dataclass
-from typing import TYPE_CHECKING
 
+from interlock.agent.llm import model_calls
+from interlock.agent.llm.model_calls import FallbackModel
 from interlock.agent.llm.model_choice import ModelServices, build_call_context
 from interlock.agent.spend import Spend
 from interlock.core.errors import BadInput
 from interlock.core.identity import Principal
 from interlock.core.policy.egress import Origins
-
-if TYPE_CHECKING:
-    from interlock.agent.llm.model_calls import FallbackModel
 
 
 @dataclass(frozen=True)
@@ -32,7 +30,6 @@ class SingleCall:
         """Return the text of the first model that answers. Raises BadInput if none does."""
         from langchain_core.messages import HumanMessage
 
-        from interlock.agent.llm import model_calls
         from interlock.agent.llm.middleware import ask_current_model
 
         context = build_call_context(

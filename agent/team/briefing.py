@@ -10,25 +10,22 @@ import re
 import threading
 from collections.abc import Callable, Collection, Sequence
 from dataclasses import dataclass, field
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
+from interlock.agent.access.visibility.data_origins import OriginTracker
 from interlock.agent.answers.answer import Answer, build_shown_evidence
+from interlock.agent.answers.evidence_list import EvidenceList
+from interlock.agent.answers.turns import Turn
+from interlock.agent.intake.model import Question
 from interlock.agent.team.access import GUIDANCE_TOOL
 from interlock.agent.team.guidance import GuidanceContext, TeamGuidance, format_guidance_for_prompt
+from interlock.agent.team.memory import MemoryServices
 from interlock.agent.team.past_incidents import PastIncidents
 from interlock.agent.team.settings import TeamSettings
 from interlock.core.errors import PolicyDenied
 from interlock.core.evidence.model import Evidence, ObjectLocator
 from interlock.core.formats.json_view import JsonView, view_json
-
-if TYPE_CHECKING:
-    from interlock.agent.access.visibility.data_origins import OriginTracker
-    from interlock.agent.answers.evidence_list import EvidenceList
-    from interlock.agent.answers.turns import Turn
-    from interlock.agent.intake.model import Question
-    from interlock.agent.team.memory import MemoryServices
-    from interlock.tools.tool import Tool
-
+from interlock.tools.tool import Tool
 
 _LATER_INSTRUCTIONS_PROMPT = (
     "\n\nThe team has instructions for some namespaces. They come with your first read there, so read a workload "

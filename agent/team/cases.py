@@ -8,19 +8,15 @@ import tempfile
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import replace
 from pathlib import Path
-from typing import TYPE_CHECKING
 
+from interlock.agent.access.source_contract.source import RecordPart
 from interlock.agent.access.visibility.audience import can_see_answer
 from interlock.agent.intake.model import read_stored_question
-from interlock.agent.team.feedback import MAX_TURNS, Feedback, format_turn_question
+from interlock.agent.team.feedback import MAX_TURNS, Feedback, FeedbackServices, format_turn_question
 from interlock.core.errors import BadInput
+from interlock.core.identity import Principal
 from interlock.core.strict_model import StrictModel
 from interlock.replay.recording.recorder import record_cluster
-
-if TYPE_CHECKING:
-    from interlock.agent.access.source_contract.source import RecordPart
-    from interlock.agent.team.feedback import FeedbackServices
-    from interlock.core.identity import Principal
 
 CASE_FILE, RECORDING_FOLDER = "case.json", "recording"
 

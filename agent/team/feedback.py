@@ -12,7 +12,7 @@ from __future__ import annotations
 import secrets
 from dataclasses import dataclass
 from hashlib import sha256
-from typing import TYPE_CHECKING, Any, Literal, Protocol
+from typing import Any, Literal, Protocol
 
 from pydantic import JsonValue
 from sqlalchemy import ColumnElement, Connection, Row, delete, insert, select
@@ -20,18 +20,16 @@ from sqlalchemy import ColumnElement, Connection, Row, delete, insert, select
 from interlock.agent.access.interfaces import HasConversations, HasStore
 from interlock.agent.access.visibility.audience import VisibilityServices, can_see_answer
 from interlock.agent.access.visibility.places import can_see_sources
+from interlock.agent.answers.turns import Turn
 from interlock.agent.intake.model import read_stored_question
 from interlock.agent.team.settings import TeamSettings
 from interlock.core.clock import SystemClock
 from interlock.core.errors import BadInput, NotFound, PolicyDenied
 from interlock.core.formats.json_view import JsonView
+from interlock.core.identity import Principal
 from interlock.core.policy.groups import resolve_groups
 from interlock.core.store.shares import get_last_shared_turn
 from interlock.core.store.tables import feedback
-
-if TYPE_CHECKING:
-    from interlock.agent.answers.turns import Turn
-    from interlock.core.identity import Principal
 
 Rating = Literal["up", "down"]
 Surface = Literal["terminal", "page", "api", "slack", "mcp"]

@@ -10,12 +10,12 @@ Each recurrence has its own cause and fix.
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass, field, replace
 from datetime import UTC, datetime
 from itertools import chain, islice, pairwise
 from operator import attrgetter
-from typing import TYPE_CHECKING, Protocol
+from typing import Protocol
 
 from sqlalchemy import ColumnElement, exists, select
 
@@ -25,6 +25,7 @@ from interlock.agent.access.visibility.data_origins import OriginTracker
 from interlock.agent.answers.citations.sentences import strip_citations
 from interlock.agent.answers.finding import Finding
 from interlock.agent.answers.offers import PULL_REQUEST_DRAFT
+from interlock.agent.answers.turns import Turn
 from interlock.agent.incidents.answers import (
     MAX_TURNS,
     IncidentServices,
@@ -46,21 +47,16 @@ from interlock.agent.team.conversation_access import IS_OPEN_TO_ALL, build_reade
 from interlock.agent.team.feedback import FeedbackServices
 from interlock.agent.team.notes.model import parse_note_basis
 from interlock.agent.team.notes.reader import NoteReader
+from interlock.approvals.state.changes import Change
 from interlock.core.clock import SystemClock, parse_time
 from interlock.core.evidence.gaps import report_gap
+from interlock.core.evidence.provenance import CallRecord
+from interlock.core.identity import Principal
 from interlock.core.identity.display_names import load_display_names
 from interlock.core.policy.egress import Origins
 from interlock.core.store import tables
 from interlock.core.store.erasure import PRIVATE_FINDING_TEXT
 from interlock.core.text.excerpts import shorten_middle
-
-if TYPE_CHECKING:
-    from collections.abc import Callable
-
-    from interlock.agent.answers.turns import Turn
-    from interlock.approvals.state.changes import Change
-    from interlock.core.evidence.provenance import CallRecord
-    from interlock.core.identity import Principal
 
 _EARLIEST = datetime.min.replace(tzinfo=UTC)
 _LATEST = datetime.max.replace(tzinfo=UTC)

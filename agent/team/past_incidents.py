@@ -7,11 +7,11 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import replace
-from typing import TYPE_CHECKING
 
 from pydantic import Field
 
 from interlock.agent.access.visibility.audience import UNCHECKED_RIGHTS
+from interlock.agent.access.visibility.data_origins import OriginTracker
 from interlock.agent.access.visibility.places import list_answer_places
 from interlock.agent.answers.citations.sentences import strip_citations
 from interlock.agent.answers.turns import Turn
@@ -33,11 +33,8 @@ from interlock.agent.team.memory import IncidentMemory, MemoryServices
 from interlock.core.evidence.gaps import list_current_gaps
 from interlock.core.evidence.model import QueryLocator
 from interlock.core.evidence.provenance import report_nested_calls
+from interlock.core.identity import Principal
 from interlock.tools.tool import Args, Context, Result, Tool
-
-if TYPE_CHECKING:
-    from interlock.agent.access.visibility.data_origins import OriginTracker
-    from interlock.core.identity import Principal
 
 MAX_INCIDENTS_SEARCHED, MAX_INCIDENTS_SHOWN = 500, 5
 _SCOPE_NOTE = (

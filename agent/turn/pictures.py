@@ -10,7 +10,6 @@ from __future__ import annotations
 from base64 import b64encode
 from collections.abc import Sequence
 from dataclasses import replace
-from typing import TYPE_CHECKING
 
 from interlock.agent.intake.model import Question
 from interlock.agent.intake.pictures import (
@@ -19,6 +18,7 @@ from interlock.agent.intake.pictures import (
     TOO_LARGE_REASON,
     detect_picture_type,
 )
+from interlock.agent.llm.model_calls import FallbackModel
 from interlock.agent.llm.single_call import SingleCall
 from interlock.agent.spend import Spend
 from interlock.agent.turn.services import TurnServices
@@ -26,9 +26,6 @@ from interlock.core.cancellation import raise_if_stopped
 from interlock.core.errors import BadInput, InterlockError
 from interlock.core.policy import authorize, refusal
 from interlock.core.policy.egress import Origins, iter_egress_authz_requests
-
-if TYPE_CHECKING:
-    from interlock.agent.llm.model_calls import FallbackModel
 
 TRANSCRIPTION_PROMPT = """\
 Transcribe this screenshot for an engineer who cannot see it. Say in one line what it shows. Copy its text exactly, and \

@@ -6,7 +6,6 @@ import json
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
 from functools import partial
-from typing import TYPE_CHECKING
 
 from interlock.agent.access.visibility.changes import can_all_read_namespaces
 from interlock.agent.answers.markers import wrap_in_evidence_markers
@@ -21,15 +20,13 @@ from interlock.agent.turn.own_records import build_change_record
 from interlock.agent.turn.reads import TurnReads
 from interlock.agent.turn.remarks import Remarks
 from interlock.agent.turn.services import TurnServices
+from interlock.approvals.state.changes import Change
 from interlock.core.errors import InterlockError
 from interlock.core.evidence.model import QueryLocator
 from interlock.core.identity.display_names import load_display_names
 from interlock.core.messaging.events import ProposalEvent
 from interlock.core.store.conversations import LAST_CONTEXT_TURNS
 from interlock.core.text.wording import shorten_with_ellipsis
-
-if TYPE_CHECKING:
-    from interlock.approvals.state.changes import Change
 
 _CHANGES_SUBJECT = "Interlock's record of the changes of this conversation, as they stand now"
 _HIDDEN_ANSWER_NOTICE = (

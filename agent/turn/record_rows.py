@@ -10,7 +10,6 @@ from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from datetime import datetime
 from functools import cached_property
-from typing import TYPE_CHECKING
 
 from sqlalchemy import ColumnElement, func, select
 
@@ -26,6 +25,7 @@ from interlock.agent.team.conversation_access import IS_OPEN_TO_ALL
 from interlock.agent.team.feedback import format_turn_question
 from interlock.agent.team.memory import IncidentMemory
 from interlock.agent.turn.own_records import build_change_record, describe_request
+from interlock.approvals.state.changes import Change
 from interlock.core.clock import format_time, parse_time
 from interlock.core.errors import NotServed
 from interlock.core.evidence.gaps import report_gap
@@ -38,9 +38,6 @@ from interlock.core.store import tables
 from interlock.core.store.conversations import INCIDENT_CONVERSATION_PREFIX
 from interlock.tools.analysis.sql.advice import add_advice
 from interlock.tools.analysis.sql.messages import FLAG, REAL, TEXT, TIME, WHOLE, Scan
-
-if TYPE_CHECKING:
-    from interlock.approvals.state.changes import Change
 
 _TURN = tables.turn.c
 _MAX_USAGE_ROWS = 50_000

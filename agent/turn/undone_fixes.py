@@ -13,10 +13,10 @@ from __future__ import annotations
 import logging
 from collections.abc import Iterator, Sequence
 from contextlib import suppress
-from typing import TYPE_CHECKING
 
 from pydantic import JsonValue
 
+from interlock.agent.access.source_contract.source import SourceServices
 from interlock.agent.answers.notes import PAST_INCIDENTS_TOOL
 from interlock.agent.incidents.fix import is_change_part_of_incident
 from interlock.agent.incidents.store import IncidentStore
@@ -24,20 +24,17 @@ from interlock.agent.team.access import INCIDENTS_SYSTEM
 from interlock.agent.team.held_fixes import describe_undone_fields, list_candidate_ids
 from interlock.agent.turn.change_list import ListChanges
 from interlock.agent.turn.record_access import RecordAccess
+from interlock.agent.turn.record_rows import RecordRow
+from interlock.approvals.state.changes import Change
 from interlock.core.errors import BadInput, InterlockError, NotFound, PolicyDenied, UnknownName
+from interlock.core.evidence.provenance import CallRecord
 from interlock.core.formats.json_view import view_json
+from interlock.core.identity import Principal
 from interlock.core.text.wording import join_first_names
 from interlock.tools.analysis.sql.messages import Scan
+from interlock.tools.iac.drafts.changed_code import ChangedCode
+from interlock.tools.registry import ToolRunner
 from interlock.tools.tool import Args, Context, Result, Tool
-
-if TYPE_CHECKING:
-    from interlock.agent.access.source_contract.source import SourceServices
-    from interlock.agent.turn.record_rows import RecordRow
-    from interlock.approvals.state.changes import Change
-    from interlock.core.evidence.provenance import CallRecord
-    from interlock.core.identity import Principal
-    from interlock.tools.iac.drafts.changed_code import ChangedCode
-    from interlock.tools.registry import ToolRunner
 
 _NOT_COMPARED_REMARK = "Not read: whether this undoes the fix of an incident."
 _MAX_FIELDS = 3

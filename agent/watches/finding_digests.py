@@ -40,7 +40,6 @@ def hash_finding_text(text: str) -> str:
 
 
 def _iter_finding_texts(runtime: HasConversations, owner: Principal, answer: Answer) -> Iterator[str]:
-    yield from (f"request {request.get('id', '')}" for request in answer.requests)
     evidence = answer.evidence
     diagnosis_refs = [evidence_item.ref for evidence_item in evidence if evidence_item.tool == "diagnose"]
     if diagnosis_refs and answer.verdict:

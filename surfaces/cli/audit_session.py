@@ -13,7 +13,9 @@ from typing import TYPE_CHECKING
 from pydantic import JsonValue
 
 from interlock.core.audit import AuditLog, Record, Verification
+from interlock.core.audit.checkpoint import Sealer
 from interlock.core.audit.factory import build_checkpoint_stores, get_signing_key_path, open_audit_log
+from interlock.core.audit.keys import load_or_create_signing_key
 from interlock.core.audit.pseudonyms import replace_pseudonyms_with_names
 from interlock.core.audit.reasons import add_reason
 from interlock.core.audit.review import verify_audit_log
@@ -69,7 +71,6 @@ class AuditSession:
 
     def load_signing_key(self) -> Ed25519PrivateKey:
         """Return the private key that signs checkpoints, and create it if it does not exist."""
-        from interlock.core.audit.keys import load_or_create_signing_key
 
         return load_or_create_signing_key(get_signing_key_path(self._audit_settings, self._directory))
 
@@ -85,7 +86,6 @@ class AuditSession:
 
         Raises InterlockError if the log is empty or a location did not accept the checkpoint.
         """
-        from interlock.core.audit.checkpoint import Sealer
 
         latest_records = self.log.tail(1)
         if not latest_records:

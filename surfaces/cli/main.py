@@ -25,6 +25,7 @@ from interlock.core.variables import find_trimmed_variables
 from interlock.surfaces.cli.command_groups import summarize_command, write_command_groups
 from interlock.surfaces.cli.options import is_interactive_terminal
 from interlock.surfaces.cli.startup.tuning import tune_process
+from interlock.surfaces.demo.wording import add_demo_option
 
 ENTRY_POINT_GROUP = "interlock.commands"
 EXIT_INTERRUPTED = 130
@@ -169,7 +170,6 @@ def run_cli(arguments: list[str] | None = None) -> int:
 
 def _adapt_hint(error: InterlockError, arguments: list[str] | None) -> str | None:
     """Return the hint, with `--demo` if the failed command used the demo or may have meant it."""
-    from interlock.surfaces.demo.wording import add_demo_option
 
     words = sys.argv[1:] if arguments is None else arguments
     if not {"--demo", "--reset-demo"}.isdisjoint(words):

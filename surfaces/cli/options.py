@@ -15,6 +15,7 @@ import click
 
 import interlock
 from interlock.core.errors import BadInput
+from interlock.core.identity import local_principal
 from interlock.surfaces.demo.wording import RECORDING_NOTICE
 
 if TYPE_CHECKING:
@@ -289,7 +290,6 @@ def open_cli_runtime(
 ) -> Iterator[Runtime]:
     """Open the runtime that these command-line options describe. `settings` replaces `config` and `flags`."""
     from interlock.agent.runtime import open_runtime
-    from interlock.core.identity import local_principal
     from interlock.core.settings.load import resolve_cache_dir, resolve_state_dir
 
     for folder in knowledge:
@@ -328,7 +328,6 @@ def _open_replay_as_demo(replay: str, flags: Mapping[str, JsonValue]) -> Iterato
     from tempfile import TemporaryDirectory
 
     from interlock.agent.runtime import open_runtime
-    from interlock.core.identity import local_principal
     from interlock.core.settings import Settings
     from interlock.core.settings.load import resolve_cache_dir
 

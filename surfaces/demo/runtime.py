@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING, cast
 
 from interlock.core.identity import local_principal
 from interlock.core.settings import Settings
+from interlock.core.settings.load import resolve_cache_dir
 from interlock.surfaces.demo.folder import DemoFolder
 from interlock.surfaces.demo.roles import APPROVER, REQUESTER, ROLES, build_role_principal
 
@@ -61,7 +62,6 @@ def open_demo_runtime(
 ) -> Iterator[Runtime]:
     """Open the demo as one of its roles. `environment` locates its folder, and holds the key of a model."""
     from interlock.agent.runtime import open_runtime
-    from interlock.core.settings.load import resolve_cache_dir
     from interlock.replay.demo.cluster import DemoCluster
     from interlock.replay.server import ReplayServer
 

@@ -30,6 +30,7 @@ from interlock.surfaces.auth.oauth_scopes import resolve_oauth_scopes
 from interlock.surfaces.auth.security_middleware import App, Receive, Send
 from interlock.surfaces.auth.security_middleware import Scope as Connection
 from interlock.surfaces.error_responses import (
+    StatusError,
     attach_error_to_request,
     build_error_body,
     build_retry_after_header,
@@ -166,7 +167,7 @@ class McpAuthMiddleware:
         # protection.
         origin, own_origin = request.headers.get("origin"), self._resource.get_own_origin(request)
         if origin is not None and origin.lower() != own_origin.lower():
-            raise _ForeignPage("a page of another origin may not ask this")
+            raise StatusError("a page of another origin may not ask this", hint=None, status=403)
 
     def _build_refusal_response(self, request: Request, error: InterlockError) -> Response:
         attach_error_to_request(request, error)
@@ -179,29 +180,12 @@ class McpAuthMiddleware:
             headers["www-authenticate"] = self._resource.build_www_authenticate_header(
                 request, **challenge_params
             )
-        if isinstance(error, _TokenInUrl):
-            status = 400
-        elif isinstance(error, _ForeignPage):
-            status = 403
-        else:
-            status = get_http_status(error)
-        return JSONResponse(build_error_body(error), status, headers)
+        return JSONResponse(build_error_body(error), get_http_status(error), headers)
 
     def _build_insufficient_scope_response(self, request: Request, scope_name: str) -> Response:
         body = {"error": "this token lacks a scope", "hint": f"it needs the scope {scope_name}"}
         challenge = self._resource.build_www_authenticate_header(request, error="insufficient_scope")
         return JSONResponse(body, 403, {"www-authenticate": challenge})
-
-
-class _TokenInUrl(InterlockError):
-    """The request has a token in its URL.
-
-    URLs are written to logs and histories, so that token is no longer secret.
-    """
-
-
-class _ForeignPage(InterlockError):
-    """The request comes from a page of another origin."""
 
 
 def get_request_caller(request: object) -> McpCaller:
@@ -236,4 +220,7 @@ def _replay_body(body: bytes, receive: Receive) -> Receive:
 def _reject_token_in_url(request: Request) -> None:
     param_names = {name.lower() for name, _ in parse_qsl(request.url.query, keep_blank_values=True)}
     if param_names & _TOKEN_QUERY_PARAMS:
-        raise _TokenInUrl("a token in a URL is not taken", hint="send it as Authorization: Bearer ...")
+        # URLs are written to logs and histories, so that token is no longer secret.
+        raise StatusError(
+            "a token in a URL is not taken", hint="send it as Authorization: Bearer ...", status=400
+        )

@@ -7,10 +7,6 @@ At SIGTERM, running calls finish, but notification streams close at once.
 
 from __future__ import annotations
 
-from collections.abc import AsyncIterator
-from contextlib import asynccontextmanager
-from dataclasses import dataclass
-
 from fastapi import FastAPI, Request
 from mcp.server.transport_security import TransportSecuritySettings
 from sse_starlette.sse import AppStatus
@@ -55,19 +51,6 @@ Together with the rate limit, it stops one principal from using up all sessions.
 """
 
 
-@dataclass(frozen=True)
-class MountedMcpServer:
-    """An MCP server that is mounted on a FastAPI app."""
-
-    server: Server
-
-    @asynccontextmanager
-    async def run_session_manager(self) -> AsyncIterator[None]:
-        """Serve MCP requests while this context is open. It can be entered only once."""
-        async with self.server.session_manager.run():
-            yield
-
-
 def mount_mcp_server(
     app: FastAPI,
     runtime: Runtime,
@@ -77,10 +60,10 @@ def mount_mcp_server(
     signins: SignInAuditor,
     question_queue: QuestionQueue,
     register: RegistrationHook | None = None,
-) -> MountedMcpServer:
+) -> Server:
     """Add `/mcp` to an app.
 
-    The app's lifespan must run inside `run_session_manager`.
+    The app's lifespan must run inside the server's `session_manager.run()`.
     """
     settings = runtime.settings.get_section(McpSettings)
     identity = runtime.settings.get_section(IdentitySettings)
@@ -127,7 +110,7 @@ def mount_mcp_server(
         return resource.build_metadata_response(request)
 
     app.router.routes.append(Route(MCP_PATH, endpoint=endpoint, include_in_schema=False))
-    return MountedMcpServer(server)
+    return server
 
 
 def _build_mcp_authenticator(

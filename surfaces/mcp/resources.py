@@ -12,7 +12,7 @@ import logging
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass
 from itertools import islice
-from typing import TYPE_CHECKING, Any, TypeVar
+from typing import TYPE_CHECKING, Any, TypeVar, TypeVarTuple
 
 from mcp.server.mcpserver.exceptions import ResourceError, ResourceNotFoundError
 from pydantic import JsonValue
@@ -30,6 +30,7 @@ if TYPE_CHECKING:
     from interlock.surfaces.mcp.reads import RuntimeProvider
 
 T = TypeVar("T")
+Ts = TypeVarTuple("Ts")
 log = logging.getLogger(__name__)
 MAX_PATHS = 1000
 MAX_LINES = 2000
@@ -45,7 +46,7 @@ class ResourceReader:
     workers: Workers
     change_client: ChangeClientSource | None
 
-    async def read_as_current_caller(self, read_resource: Callable[[McpCaller], T]) -> T:
+    async def read_as_current_caller(self, read_resource: Callable[[McpCaller, *Ts], T], *args: *Ts) -> T:
         """Run `read_resource` in a worker thread as the current caller.
 
         Raises ResourceNotFoundError if the resource does not exist or belongs to another principal. Raises
@@ -53,7 +54,7 @@ class ResourceReader:
         """
         try:
             caller = require_current_caller()
-            return await self.workers.run_job(lambda _: read_resource(caller), _ignore_progress)
+            return await self.workers.run_job(lambda _: read_resource(caller, *args), _ignore_progress)
         except (NotFound, Forbidden, UnknownName) as error:
             raise ResourceNotFoundError(error.format_with_hint()) from None
         except InterlockError as error:
@@ -141,29 +142,21 @@ def register_resources(server: MCPServer[Any], resource_reader: ResourceReader) 
 
     @server.resource("runbook://index", title="Runbooks", description="The paths of all runbooks.")
     async def runbooks() -> str:
-        return await resource_reader.read_as_current_caller(
-            lambda caller: resource_reader.render_path_index(caller, "runbook")
-        )
+        return await resource_reader.read_as_current_caller(resource_reader.render_path_index, "runbook")
 
     @server.resource("iac://index", title="Infrastructure code", description="The paths of all code.")
     async def code() -> str:
-        return await resource_reader.read_as_current_caller(
-            lambda caller: resource_reader.render_path_index(caller, "iac")
-        )
+        return await resource_reader.read_as_current_caller(resource_reader.render_path_index, "iac")
 
     @server.resource(
         "runbook://{+path}", title="A runbook", description="A runbook by the path a search showed."
     )
     async def runbook(path: str) -> str:
-        return await resource_reader.read_as_current_caller(
-            lambda caller: resource_reader.read_knowledge_document(caller, path)
-        )
+        return await resource_reader.read_as_current_caller(resource_reader.read_knowledge_document, path)
 
     @server.resource("iac://{+path}", title="A file of code", description="Code by the path a search showed.")
     async def iac(path: str) -> str:
-        return await resource_reader.read_as_current_caller(
-            lambda caller: resource_reader.read_knowledge_document(caller, path)
-        )
+        return await resource_reader.read_as_current_caller(resource_reader.read_knowledge_document, path)
 
     @server.resource(
         "evidence://{id}",
@@ -172,9 +165,7 @@ def register_resources(server: MCPServer[Any], resource_reader: ResourceReader) 
         mime_type=JSON_MIME_TYPE,
     )
     async def evidence(id: str) -> str:
-        return await resource_reader.read_as_current_caller(
-            lambda caller: resource_reader.read_evidence_json(caller, id)
-        )
+        return await resource_reader.read_as_current_caller(resource_reader.read_evidence_json, id)
 
     if resource_reader.change_client is None:
         return
@@ -186,9 +177,7 @@ def register_resources(server: MCPServer[Any], resource_reader: ResourceReader) 
         mime_type=JSON_MIME_TYPE,
     )
     async def proposal(id: str) -> str:
-        return await resource_reader.read_as_current_caller(
-            lambda caller: resource_reader.read_proposal_json(caller, id)
-        )
+        return await resource_reader.read_as_current_caller(resource_reader.read_proposal_json, id)
 
 
 async def _ignore_progress(_: float, __: str) -> None:

@@ -10,21 +10,19 @@ import logging
 from abc import ABC, abstractmethod
 from collections.abc import Mapping
 from dataclasses import dataclass, field
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
+from mcp.server.mcpserver import Context
 from mcp.server.mcpserver.tools import Tool as SdkTool
 from mcp.server.mcpserver.utilities.func_metadata import ArgModelBase, FuncMetadata
 from mcp_types import CallToolResult, ToolAnnotations
+from pydantic import JsonValue
 
 from interlock.core.cancellation import Stopped
 from interlock.core.errors import InterlockError
 from interlock.surfaces.mcp.caller import McpCaller, Scope, require_current_caller
 from interlock.surfaces.mcp.results import build_error_result, convert_error_to_result
 from interlock.surfaces.mcp.workers import ProgressCallback, Workers
-
-if TYPE_CHECKING:
-    from mcp.server.mcpserver import Context
-    from pydantic import JsonValue
 
 log = logging.getLogger(__name__)
 READ_ONLY_HINTS = ToolAnnotations(read_only_hint=True, open_world_hint=False)

@@ -6,10 +6,10 @@ backend.
 
 from __future__ import annotations
 
-from collections.abc import AsyncIterator, Callable
+from collections.abc import AsyncIterator, Awaitable, Callable
 from contextlib import asynccontextmanager
 from dataclasses import dataclass
-from typing import TYPE_CHECKING, TypeVar
+from typing import TypeVar
 
 import anyio
 import anyio.from_thread
@@ -19,9 +19,6 @@ from anyio.streams.memory import MemoryObjectReceiveStream
 
 from interlock.core.cancellation import Stop, use_stop_signal
 from interlock.core.errors import Unreachable
-
-if TYPE_CHECKING:
-    from collections.abc import Awaitable
 
 T = TypeVar("T")
 ProgressCallback = Callable[[str], None]

@@ -172,7 +172,7 @@ def create_app(
         queue.start()
         if slack:
             slack.start()
-        async with mcp_mount.run_session_manager():
+        async with mcp_server.session_manager.run():
             yield
         await run_in_threadpool(_stop_background_work, runtime, queue, slack, workers)
         await run_in_threadpool(signins.flush_failure_summary, shutting_down=True)
@@ -212,7 +212,7 @@ def create_app(
     solo_auth = add_solo_session(auth, runtime.settings.get_section(ApprovalsSettings), settings, identity)
     _add_page_routes(app, chat, backends, incidents, change_auth=auth if runtime.replay else solo_auth)
     app.include_router(build_probe_router(store, runtime.audit, authenticator, metrics))
-    mcp_mount = mount_mcp_server(
+    mcp_server = mount_mcp_server(
         app,
         runtime,
         settings,

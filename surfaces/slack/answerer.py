@@ -333,9 +333,7 @@ class Answerer:
         if stopped_by == question.user:  # the run may have made a request while it was being stopped
             principal = self._people.resolve_person(stopped_by).principal
             self._stopper.withdraw_requests(delivery, thread, principal)
-        self._poster.post_content_once(
-            thread, build_text_message(text, bold=False), key=f"{question.key}:answer"
-        )
+        self._poster.post_notice_once(thread, text, key=f"{question.key}:answer")
         ThreadProgress(self._poster, thread, question.key).delete_status_message()
 
     def report_failure(self, delivery: Delivery, reason: str) -> None:
@@ -346,8 +344,9 @@ class Answerer:
         if not question.user:
             _log.warning("a post in %s was not triaged: %s", question.thread.channel, reason)
             if question.via == VIA_ALERT and reason == RETRIES_EXHAUSTED_MESSAGE:
-                content = build_text_message(f"This alert was not triaged. {reason}", bold=False)
-                self._poster.post_content_once(question.thread, content, key=key)
+                self._poster.post_notice_once(
+                    question.thread, f"This alert was not triaged. {reason}", key=key
+                )
             return
         if question.is_plain_reply and not self._has_started(question):
             _log.warning("a reply in %s was not heard: %s", question.thread.channel, reason)
@@ -423,10 +422,9 @@ class Answerer:
         except NotPosted as refusal:
             if refusal.error not in _INACCESSIBLE_CHANNEL_ERRORS or question.is_plain_reply:
                 raise
-            notice = build_text_message(f"{MOVED_TO_DM_MESSAGE}\n{question.text[:300]}", bold=False)
-            thread = self._poster.post_content_once(
+            thread = self._poster.post_notice_once(
                 Thread(self._poster.open_direct_channel(question.user)),
-                notice,
+                f"{MOVED_TO_DM_MESSAGE}\n{question.text[:300]}",
                 key=f"{question.key}:question",
             ).thread
             unread_pieces = (
@@ -453,9 +451,7 @@ class Answerer:
         self._channels.require_permission_to_ask(channel, None)
         turn = self._runtime.conversations.find_turn_by_delivery_key(question.key)
         if turn is None and (budget_message := self._alerts.format_over_budget_message()):
-            self._poster.post_content_once(
-                question.thread, build_text_message(budget_message, bold=False), key=f"{question.key}:answer"
-            )
+            self._poster.post_notice_once(question.thread, budget_message, key=f"{question.key}:answer")
             return
         turn = turn or self._run_question(
             question,
@@ -680,9 +676,7 @@ class Answerer:
         if conversation:
             self._threads.get_or_create_conversation(posted.thread, conversation)
         notice = ANSWERED_PRIVATELY_MESSAGE.format(name=self._people.get_display_name(question.user))
-        self._poster.post_content_once(
-            thread, build_text_message(notice, bold=False), key=f"{question.key}:answer"
-        )
+        self._poster.post_notice_once(thread, notice, key=f"{question.key}:answer")
 
     def _can_all_readers_see(self, channel: str, person: SlackPerson, turn: Turn) -> bool:
         readers = self._channels.list_reader_principals(channel)
@@ -704,17 +698,11 @@ class Answerer:
         """
         if question.thread.root:
             return question.thread
-        opening_message = build_text_message(
-            f"{self._people.get_display_name(question.user)} asks: {question.text[:300]}", bold=False
-        )
-        return self._poster.post_content_once(
-            question.thread, opening_message, key=f"{question.key}:question"
-        ).thread
+        opening = f"{self._people.get_display_name(question.user)} asks: {question.text[:300]}"
+        return self._poster.post_notice_once(question.thread, opening, key=f"{question.key}:question").thread
 
     def _send_ephemeral_reply(self, question: ThreadQuestion, text: str) -> None:
-        self._poster.post_ephemeral_message(
-            question.place, question.user, build_text_message(text, bold=False)
-        )
+        self._poster.post_ephemeral_notice(question.place, question.user, text)
 
     def _audit_and_send_refusal(self, question: ThreadQuestion, denial: PolicyDenied) -> None:
         """Record the refusal in the audit log and tell only the user.

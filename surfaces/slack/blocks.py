@@ -80,10 +80,7 @@ def build_detail_message(title: str, text: str) -> dict[str, JsonValue]:
     """Build the API arguments of a message that shows one part of an answer as preformatted text."""
     return {
         "text": escape_slack_markup(title),
-        "blocks": [
-            _build_rich_text_block("rich_text_section", [_build_text_element(title, bold=True)]),
-            build_preformatted_block(text),
-        ],
+        "blocks": [build_text_block(title, bold=True), build_preformatted_block(text)],
     }
 
 
@@ -141,11 +138,7 @@ def insert_answer_parts(content: Mapping[str, JsonValue], parts: Sequence[Part])
             part_blocks += _build_part_blocks(part, remaining_characters)
             remaining_characters -= sum(map(len, [part.title, *render_part_lines(part, _MAX_PART_LINES)]))
     if len(parts) > len(shown_parts):
-        part_blocks.append(
-            _build_rich_text_block(
-                "rich_text_section", [_build_text_element(f"… {len(parts) - len(shown_parts)} more parts")]
-            )
-        )
+        part_blocks.append(build_text_block(f"… {len(parts) - len(shown_parts)} more parts"))
     return {**content, "blocks": [blocks[0], *part_blocks, *blocks[1:]]}
 
 
@@ -196,22 +189,10 @@ def _build_part_blocks(part: Part, max_characters: int) -> list[Block]:
 
     Steps become an ordered list. Tables and code become preformatted text, which keeps their columns.
     """
-    title_blocks = (
-        [
-            _build_rich_text_block(
-                "rich_text_section",
-                [_build_text_element(escape_invisible_chars(format_part_heading(part)), bold=True)],
-            )
-        ]
-        if part.title
-        else []
-    )
+    title_blocks = [build_text_block(format_part_heading(part), bold=True)] if part.title else []
     if isinstance(part, Sentences):
         text = shorten_with_ellipsis(escape_invisible_chars("\n".join(part.sentences)), max_characters)
-        return [
-            *title_blocks,
-            _build_rich_text_block("rich_text_section", [_build_text_element(text or "…")]),
-        ]
+        return [*title_blocks, build_text_block(text or "…")]
     if isinstance(part, Steps) and part.steps:
         list_items: list[JsonValue] = [
             {"type": "rich_text_section", "elements": [_build_text_element(step)]}

@@ -38,7 +38,7 @@ from interlock.core.text.wording import format_count
 from interlock.surfaces.postmortem import render_postmortem_markdown
 from interlock.surfaces.serve_settings import ServeSettings
 from interlock.surfaces.slack.api import NotPosted
-from interlock.surfaces.slack.blocks import PART_ACTION_PREFIX, build_detail_message, build_text_message
+from interlock.surfaces.slack.blocks import PART_ACTION_PREFIX, build_detail_message
 from interlock.surfaces.slack.channels import SlackChannels
 from interlock.surfaces.slack.deliveries import (
     AGAIN_ACTION,
@@ -118,7 +118,7 @@ class ButtonPressHandler:
         try:
             person = self._people.resolve_person(user)
         except PolicyDenied as denial:
-            self._post_notice(thread, user, format_refusal(denial))
+            self._poster.post_ephemeral_notice(thread, user, format_refusal(denial))
             return
         if action == POSTMORTEM_ACTION:
             self._send_postmortem(thread, user, person, value, delivery.key)
@@ -130,7 +130,7 @@ class ButtonPressHandler:
             )
             self._poster.post_ephemeral_message(reply_thread, user, reply)
         elif notice := self._run_action_once(delivery, thread, person):
-            self._post_notice(thread, user, notice)
+            self._poster.post_ephemeral_notice(thread, user, notice)
         elif action == STOP_ACTION:
             self._stopper.report_requests(delivery, thread, person.principal)
 
@@ -218,9 +218,6 @@ class ButtonPressHandler:
             text = f"I cannot tell whether it is requested: {error.message}.\nPress again: it is requested once at most."
         return load_display_names(self._runtime.store, self._runtime.people).replace_ids(text)
 
-    def _post_notice(self, thread: Thread, user: str, text: str) -> None:
-        self._poster.post_ephemeral_message(thread, user, build_text_message(text, bold=False))
-
     def _send_postmortem(
         self, thread: Thread, user: str, person: SlackPerson, incident_id: str, key: str
     ) -> None:
@@ -232,7 +229,7 @@ class ButtonPressHandler:
             postmortem = IncidentClient(self._runtime).build_postmortem(person.principal, incident_id)
         except (NotFound, PolicyDenied) as error:
             reason = EXPIRED_MESSAGE if isinstance(error, NotFound) else ACCESS_DENIED_MESSAGE
-            self._post_notice(thread, user, reason)
+            self._poster.post_ephemeral_notice(thread, user, reason)
             return
         incident = postmortem.incident
         discussion = self._discussions.read_discussion(thread, incident.ended_at or SystemClock().now())
@@ -274,10 +271,10 @@ class ButtonPressHandler:
         else:
             content = build_part_message(answer, part)
         if turn is None or content is None:
-            self._post_notice(thread, user, OUTDATED_BUTTON_MESSAGE)
+            self._poster.post_ephemeral_notice(thread, user, OUTDATED_BUTTON_MESSAGE)
         elif turn.principal != person.principal.id and not can_see_answer(
             self._runtime, person.principal, turn.answer
         ):
-            self._post_notice(thread, user, ACCESS_DENIED_MESSAGE)
+            self._poster.post_ephemeral_notice(thread, user, ACCESS_DENIED_MESSAGE)
         else:
             self._poster.post_ephemeral_message(thread, user, content)

@@ -98,6 +98,14 @@ class SlackPoster:
         self._attach_files(posted.thread, content)
         return posted
 
+    def post_notice_once(self, thread: Thread, text: str, *, key: str) -> PostedMessage:
+        """Post plain text once per key."""
+        return self.post_content_once(thread, build_text_message(text, bold=False), key=key)
+
+    def post_ephemeral_notice(self, thread: Thread, user: str, text: str) -> None:
+        """Post plain text that only one user sees."""
+        self.post_ephemeral_message(thread, user, build_text_message(text, bold=False))
+
     def _attach_files(self, thread: Thread, content: Content) -> None:
         """Upload each file at most once. It carries no key, so an upload with an unknown outcome gets a link."""
         for file in JsonView(content).get_children(FILES_KEY):
@@ -118,14 +126,12 @@ class SlackPoster:
         """The page that serves the file finds this post by its key, to tell whether a channel got the link."""
         name = file.get_text("name")
         path = file.get_text("path")
-        content = build_text_message(
-            f"The upload of {name} did not finish. {error.format_with_hint()}", bold=False
-        )
+        key = f"{path}:link:{thread.channel}:{thread.root}"
         if public_url := self._runtime.settings.get_section(ServeSettings).public_url.rstrip("/"):
-            content = build_text_message(
-                name, [Button("Download CSV", "open", url=public_url + path)], bold=False
-            )
-        return self.post_content_once(thread, content, key=f"{path}:link:{thread.channel}:{thread.root}")
+            button = Button("Download CSV", "open", url=public_url + path)
+            return self.post_content_once(thread, build_text_message(name, [button], bold=False), key=key)
+        text = f"The upload of {name} did not finish. {error.format_with_hint()}"
+        return self.post_notice_once(thread, text, key=key)
 
     def _post_blocks_once(self, thread: Thread, content: Content, key: str) -> PostedMessage:
         stored_message, attempted_at = self._threads.claim_message_post(key, thread)

@@ -20,7 +20,6 @@ from interlock.core.clock import SystemClock
 from interlock.core.errors import ChatAway, InterlockError
 from interlock.core.messaging.chat_threads import Thread
 from interlock.core.messaging.thread_store import ThreadStore
-from interlock.surfaces.slack.blocks import build_text_message
 from interlock.surfaces.slack.deliveries import VIA_REPLY, format_alert_post_key
 from interlock.surfaces.slack.people import SlackPerson
 from interlock.surfaces.slack.poster import SlackPoster
@@ -73,8 +72,7 @@ class ReplyFilter:
             if reply.is_plain_reply or reply.mentions_others:
                 on_unread()
             if reply.is_plain_reply and self._has_open_request(person, conversation):
-                notice = build_text_message(NOT_JUDGED_MESSAGE, bold=False)
-                self._poster.post_ephemeral_message(reply.thread, reply.user, notice)
+                self._poster.post_ephemeral_notice(reply.thread, reply.user, NOT_JUDGED_MESSAGE)
         if reply.mentions_others:
             return False
         if not reply.is_plain_reply:

@@ -21,7 +21,6 @@ from interlock.core.messaging.thread_store import ThreadStore
 from interlock.core.text.wording import capitalize_sentence
 from interlock.surfaces.slack.answerer import Answerer
 from interlock.surfaces.slack.api import RateLimited
-from interlock.surfaces.slack.blocks import build_text_message
 from interlock.surfaces.slack.deliveries import VIA_REPLY, format_thread_lane
 from interlock.surfaces.slack.holds import is_holding_change
 from interlock.surfaces.slack.poster import SlackPoster
@@ -77,9 +76,8 @@ class WaitingNotices:
 
     def _refuse_question(self, question: ThreadQuestion) -> None:
         text = capitalize_sentence(QueueFull().format_with_hint())
-        content = build_text_message(text, bold=False)
         post_refusal = partial(
-            self.poster.post_content_once, question.thread, content, key=f"{question.key}:refused"
+            self.poster.post_notice_once, question.thread, text, key=f"{question.key}:refused"
         )
         self._send_notice(question, text, post_refusal)
         self.answerer.audit_refusal(question, "queue-full")
@@ -91,6 +89,4 @@ class WaitingNotices:
             with suppress(TimeoutError, RateLimited):
                 call_with_timeout(_MAX_POST_WAIT_SECONDS, post_in_thread)
                 return
-        self.poster.post_ephemeral_message(
-            question.place, question.user, build_text_message(text, bold=False)
-        )
+        self.poster.post_ephemeral_notice(question.place, question.user, text)

@@ -263,16 +263,7 @@ class WatchRunner:
                 if self._can_all_readers_see_calls(watch, turn.answer.calls)
                 else self._open_owner_direct_thread(watch)
             )
-            links = (JsonView(request).get_text("link") for request in turn.answer.requests)
-            buttons = [
-                *(
-                    Button("Open the request", f"open_{index}", url=link)
-                    for index, link in enumerate(links)
-                    if link
-                ),
-                *stop_buttons,
-            ]
-            content = add_heading(build_answer_message(self._runtime, turn, buttons), heading)
+            content = add_heading(build_answer_message(self._runtime, turn, stop_buttons), heading)
             if watch.once_at:
                 content = add_mention(content, watch.subscriber.user)
             posted = self._poster.post_content_once(thread, content, key=key)
@@ -285,8 +276,8 @@ class WatchRunner:
         thread = Thread(watch.subscriber.channel, watch.subscriber.root)
         if result_thread.channel != thread.channel and self._channels.find_group_reader(thread.channel):
             name = self._people.get_display_name(watch.subscriber.user)
-            notice = build_text_message(ANSWERED_PRIVATELY_MESSAGE.format(name=name), bold=False)
-            self._poster.post_content_once(thread, notice, key=f"watch:{watch.id}:private")
+            notice = ANSWERED_PRIVATELY_MESSAGE.format(name=name)
+            self._poster.post_notice_once(thread, notice, key=f"watch:{watch.id}:private")
 
     def _ask_question_as_owner(self, watch: Watch, owner: Principal, question_text: str, key: str) -> Turn:
         channel_defaults = self._channels.get_channel_settings(watch.subscriber.channel)
@@ -337,10 +328,8 @@ class WatchRunner:
 
     def _notify_owner_and_stop_watch(self, watch: Watch, text: str, reason: str) -> None:
         with suppress(NotPosted):  # a deleted account cannot receive messages
-            self._poster.post_content_once(
-                self._open_owner_direct_thread(watch),
-                build_text_message(text, bold=False),
-                key=f"watch:{watch.id}:ended",
+            self._poster.post_notice_once(
+                self._open_owner_direct_thread(watch), text, key=f"watch:{watch.id}:ended"
             )
         stop_watch(self._runtime, watch.id, watch.owner, reason)
 

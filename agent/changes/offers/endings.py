@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from typing import TYPE_CHECKING
 
 from interlock.agent.changes.offers.requests import (
     RequestServices,
@@ -12,12 +11,9 @@ from interlock.agent.changes.offers.requests import (
     require_change_client,
 )
 from interlock.approvals.actions.end_change import END_ACTION
-from interlock.approvals.state.changes import generate_change_id
+from interlock.approvals.state.changes import Change, generate_change_id
 from interlock.approvals.state.follow_ups import SymptomToEnd
-
-if TYPE_CHECKING:
-    from interlock.approvals.state.changes import Change
-    from interlock.core.identity import Principal
+from interlock.core.identity import Principal
 
 
 def request_other_end(

@@ -31,6 +31,7 @@ from interlock.core.messaging.channel_members import ChannelMembers
 from interlock.core.policy import Policy
 from interlock.core.policy.budgets import Budgets
 from interlock.core.policy.egress import Origins
+from interlock.core.policy.settings import PolicySettings
 from interlock.core.policy.unredacted_search import RedactionSettings
 from interlock.core.redaction import Redactor
 from interlock.core.settings import Settings
@@ -293,7 +294,6 @@ def _open_approval_components(services: Services) -> Approvals | None:
 
     def map_repositories() -> SourcesByRepository:
         from interlock.agent.access.backends.repository_sources import map_restricted_repositories
-        from interlock.core.policy.settings import PolicySettings
 
         access = services.settings.get_section(PolicySettings).access
         return map_restricted_repositories(

@@ -10,9 +10,9 @@ from collections.abc import Iterator
 from contextlib import suppress
 from dataclasses import replace
 from functools import partial
-from typing import TYPE_CHECKING
 
 from interlock.agent.access.source_contract.interface import HealthCheck
+from interlock.agent.access.source_contract.source import SourceServices
 from interlock.agent.health import Health
 from interlock.agent.llm.access import EXAMPLE_MODEL_NAME
 from interlock.agent.llm.models import validate_model_configuration
@@ -45,19 +45,18 @@ from interlock.core.audit.settings import AuditSettings
 from interlock.core.clock import SystemClock
 from interlock.core.errors import BadInput, InterlockError, StoreAway, StoreFailed
 from interlock.core.evidence.gaps import format_unread
+from interlock.core.identity.links import MISSING_ADDRESS_HINT, IdentityLinks
+from interlock.core.identity.people import IdentityMap
 from interlock.core.identity.settings import IdentitySettings
 from interlock.core.policy.settings import PolicySettings
 from interlock.core.process import describe_confinement, sandbox_problem
 from interlock.core.process.confined_python import find_confinement_problem
 from interlock.core.process.remedies import LANDLOCK_REMEDY, suggest_sandbox_remedy
+from interlock.core.settings import Settings
 from interlock.core.store.key_value import probe_writes
 from interlock.core.store.settings import StoreSettings
 from interlock.tools.iac.terraform.settings import TerraformSettings
 from interlock.tools.knowledge.settings import KnowledgeSettings
-
-if TYPE_CHECKING:
-    from interlock.agent.access.source_contract.source import SourceServices
-    from interlock.core.settings import Settings
 
 MAX_RECORDS_VERIFIED_FOR_PAGE = 5_000
 
@@ -321,9 +320,6 @@ def _check_approver_settings(settings: Settings, approvals_settings: ApprovalsSe
 
 
 def _check_signin_addresses(runtime: SourceServices) -> Iterator[Health]:
-    from interlock.core.clock import SystemClock
-    from interlock.core.identity.links import MISSING_ADDRESS_HINT, IdentityLinks
-    from interlock.core.identity.people import IdentityMap
 
     people = IdentityMap(runtime.settings.get_section(IdentitySettings).people)
     for problem in IdentityLinks(runtime.store, SystemClock(), people).describe_missing_addresses():

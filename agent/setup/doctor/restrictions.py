@@ -8,9 +8,10 @@ from __future__ import annotations
 from collections.abc import Collection, Iterator
 from datetime import datetime
 from functools import cached_property
-from typing import TYPE_CHECKING, get_args
+from typing import get_args
 from zoneinfo import ZoneInfo
 
+from interlock.agent.access.source_contract.source import SourceServices
 from interlock.agent.health import Health
 from interlock.agent.incidents.view import TOOL as INCIDENTS_TOOL
 from interlock.approvals.edit_settings import NO_EDITS
@@ -31,9 +32,6 @@ from interlock.core.policy.source_access import KNOWLEDGE_TOOL
 from interlock.tools.iac.terraform.settings import TerraformSettings
 from interlock.tools.sources.logs.settings import LogsSettings
 from interlock.tools.summaries import load_tool_summaries
-
-if TYPE_CHECKING:
-    from interlock.agent.access.source_contract.source import SourceServices
 
 _CHECK_NAME = "restrictions"
 _HINT = "correct the name, unless it is for later use"

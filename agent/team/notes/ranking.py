@@ -5,16 +5,13 @@ from __future__ import annotations
 import threading
 from collections import Counter
 from collections.abc import Iterator
-from typing import TYPE_CHECKING
 
 from sqlalchemy import func, select
 
+from interlock.core.store import Store
 from interlock.core.store.tables import team_note
 from interlock.index.ranking.bm25 import Postings, build_postings, compute_idf, compute_length_norms
 from interlock.index.ranking.terms import extract_query_terms
-
-if TYPE_CHECKING:
-    from interlock.core.store import Store
 
 _CONTEXT_WEIGHT = 0.3
 _VERSION_QUERY = select(

@@ -4,24 +4,21 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 from itertools import islice
-from typing import TYPE_CHECKING, Literal
+from typing import Literal
 
 from sqlalchemy import bindparam, select
 
 from interlock.agent.access.visibility.audience import can_all_see_call_results
-from interlock.agent.answers.notes import SEARCH_TOOL
+from interlock.agent.answers.notes import SEARCH_TOOL, NoteProposal
+from interlock.agent.answers.turns import Turn
 from interlock.agent.team.feedback import FeedbackClient, FeedbackServices
 from interlock.agent.team.notes.model import NOTES_SYSTEM, Note, parse_note_basis
 from interlock.agent.team.notes.ranking import NoteRanking
 from interlock.core.clock import SystemClock, parse_time
 from interlock.core.errors import NotFound, PolicyDenied
+from interlock.core.identity import Principal
 from interlock.core.policy import AuthzRequest, authorize
 from interlock.core.store.tables import team_note
-
-if TYPE_CHECKING:
-    from interlock.agent.answers.notes import NoteProposal
-    from interlock.agent.answers.turns import Turn
-    from interlock.core.identity import Principal
 
 ProposalState = Literal["open", "saved", "changed", "expired", "deleted"]
 _FIRST_BATCH_SIZE = 16

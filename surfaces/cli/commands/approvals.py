@@ -13,6 +13,7 @@ from typing import TYPE_CHECKING
 
 import click
 
+from interlock.core.errors import NotServed
 from interlock.surfaces.cli.options import add_config_option, load_cli_settings
 
 if TYPE_CHECKING:
@@ -60,7 +61,6 @@ def _open_approvals_app(settings: Settings, serve_settings: ServeSettings) -> It
     from interlock.approvals.settings import ApprovalsSettings, list_forge_secrets
     from interlock.core.audit.factory import open_audit_log
     from interlock.core.clock import SystemClock
-    from interlock.core.errors import NotServed
     from interlock.core.redaction import Redactor
     from interlock.core.settings.load import resolve_cache_dir, resolve_state_dir
     from interlock.core.store import open_configured_store

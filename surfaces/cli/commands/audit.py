@@ -6,6 +6,7 @@ from __future__ import annotations
 
 import json
 import sys
+from contextlib import AbstractContextManager
 from pathlib import Path
 from typing import TYPE_CHECKING, BinaryIO
 
@@ -19,6 +20,7 @@ from interlock.surfaces.cli.options import add_config_option, add_demo_flags, ad
 if TYPE_CHECKING:
     from interlock.core.audit import Record
     from interlock.core.audit.formats import Format
+    from interlock.surfaces.cli.audit_session import AuditSession
 
 FORMATS = click.Choice(["jsonl", "ocsf", "cef"])
 
@@ -39,9 +41,8 @@ def forget(principal: str, yes: bool, config: Path | None) -> None:
         click.confirm(f"Remove everything stored about {principal}? This cannot be undone.", abort=True)
     from interlock.core.identity.people import IdentityMap
     from interlock.core.identity.settings import IdentitySettings
-    from interlock.surfaces.cli.audit_session import open_audit_session
 
-    with open_audit_session(config, must_exist=True) as session:
+    with _open_session(config, must_exist=True) as session:
         ids = IdentityMap(session.settings.get_section(IdentitySettings).people).list_ids_of_person(principal)
         erased = session.retention.erase_person_data(principal, *ids)
         known_names = {*session.log.names().values()}
@@ -62,9 +63,8 @@ def hold(subject: str, reason: str, config: Path | None) -> None:
     Held data is not deleted, whatever its age, and `interlock audit forget` refuses to remove it.
     """
     actor_id = local_principal().id
-    from interlock.surfaces.cli.audit_session import open_audit_session
 
-    with open_audit_session(config, must_exist=True) as session:
+    with _open_session(config, must_exist=True) as session:
         session.log.append("hold.placed", {"by": actor_id, "principal": subject, "reason": reason})
         legal_hold = session.retention.place_legal_hold(subject, reason, actor_id)
     click.echo(f"hold {legal_hold.id} on {legal_hold.subject}")
@@ -75,9 +75,8 @@ def hold(subject: str, reason: str, config: Path | None) -> None:
 @add_config_option
 def release(number: int, config: Path | None) -> None:
     """Release a legal hold."""
-    from interlock.surfaces.cli.audit_session import open_audit_session
 
-    with open_audit_session(config) as session:
+    with _open_session(config) as session:
         released_hold = session.retention.release_legal_hold(number)
         session.log.append("hold.released", {"by": local_principal().id, "hold": number})
     click.echo(f"hold {released_hold.id} on {released_hold.subject} ended")
@@ -88,9 +87,8 @@ def release(number: int, config: Path | None) -> None:
 @add_json_option
 def holds(config: Path | None, as_json: bool) -> None:
     """List the active legal holds."""
-    from interlock.surfaces.cli.audit_session import open_audit_session
 
-    with open_audit_session(config) as session:
+    with _open_session(config) as session:
         active_holds = session.retention.list_active_legal_holds()
     if as_json:
         click.echo(json.dumps([legal_hold.__dict__ for legal_hold in active_holds]))
@@ -130,14 +128,13 @@ def verify(
     With FILE, verify a whole export in JSON lines instead. That needs no database, and uses no checkpoints.
     """
     from interlock.core.audit.export_file import verify_export
-    from interlock.surfaces.cli.audit_session import open_audit_session
 
     if file and public_key:
         raise BadInput("an export has no checkpoints", hint="leave out --public-key")
     if file:
         verification, problems = verify_export(file), list[str]()
     else:
-        with open_audit_session(config, demo=demo, must_exist=not demo) as session:
+        with _open_session(config, demo=demo, must_exist=not demo) as session:
             verification, problems = session.verify_against_checkpoints(public_key)
     for problem in problems:
         click.echo(format_unread(problem), err=True)
@@ -177,9 +174,8 @@ def verify(
 def tail(count: int, config: Path | None, demo: bool, as_json: bool) -> None:
     """Print the newest audit records."""
     from interlock.core.audit.review import read_latest_audit_records
-    from interlock.surfaces.cli.audit_session import open_audit_session
 
-    with open_audit_session(config, demo=demo) as session:
+    with _open_session(config, demo=demo) as session:
         records = read_latest_audit_records(session.log, count, reader=local_principal().id)
         records = list(map(session.add_reason, records))
     for audit_record in records:
@@ -194,9 +190,8 @@ def tail(count: int, config: Path | None, demo: bool, as_json: bool) -> None:
 @add_config_option
 def show(seq: int, config: Path | None, demo: bool) -> None:
     """Print one audit record in full."""
-    from interlock.surfaces.cli.audit_session import open_audit_session
 
-    with open_audit_session(config, demo=demo) as session:
+    with _open_session(config, demo=demo) as session:
         audit_record = next(session.log.since(seq - 1, most=1), None)
         if audit_record is None or audit_record.seq != seq:
             raise NotFound(f"there is no record {seq}")
@@ -235,9 +230,8 @@ def export(
     """
     from interlock.core.audit.formats import format_audit_record
     from interlock.core.audit.reasons import REASON_DIGEST_FIELD
-    from interlock.surfaces.cli.audit_session import open_audit_session
 
-    with open_audit_session(config, demo=demo, must_exist=not demo) as session:
+    with _open_session(config, demo=demo, must_exist=not demo) as session:
         if output is not None and output.exists():
             raise BadInput(f"{output} exists", hint="name a new file")
         count = 0
@@ -265,9 +259,8 @@ def export(
 @add_config_option
 def checkpoint(config: Path | None, demo: bool) -> None:
     """Write a signed checkpoint of the audit log to every configured location."""
-    from interlock.surfaces.cli.audit_session import open_audit_session
 
-    with open_audit_session(config, demo=demo) as session:
+    with _open_session(config, demo=demo) as session:
         signed_checkpoint = session.write_signed_checkpoint()
     click.echo(
         f"sealed {signed_checkpoint.size} records, head {signed_checkpoint.head[:16]}, key {signed_checkpoint.key}"
@@ -279,9 +272,8 @@ def checkpoint(config: Path | None, demo: bool) -> None:
 def key(config: Path | None) -> None:
     """Print the public key that verifies checkpoints. Store it separately from the database."""
     from interlock.core.audit.keys import format_public_key_pem
-    from interlock.surfaces.cli.audit_session import open_audit_session
 
-    with open_audit_session(config) as session:
+    with _open_session(config) as session:
         click.echo(format_public_key_pem(session.load_signing_key().public_key()), nl=False)
 
 
@@ -289,9 +281,8 @@ def key(config: Path | None) -> None:
 @add_config_option
 def push(config: Path | None) -> None:
     """Send new audit records to the configured SIEM. `interlock serve` does this automatically."""
-    from interlock.surfaces.cli.audit_session import open_audit_session
 
-    with open_audit_session(config) as session:
+    with _open_session(config) as session:
         push_result = session.push_records_to_siem()
     if push_result.problem:
         raise InterlockError(
@@ -319,3 +310,11 @@ def _format_audit_record(audit_record: Record, *, as_json: bool) -> str:
         return json.dumps(row | reason_fields)
     fields = json.dumps(audit_record.body | reason_fields, sort_keys=True)
     return f"{audit_record.seq} {audit_record.at} {audit_record.kind} {fields}"
+
+
+def _open_session(
+    config: Path | None, *, demo: bool = False, must_exist: bool = False
+) -> AbstractContextManager[AuditSession]:
+    from interlock.surfaces.cli.audit_session import open_audit_session
+
+    return open_audit_session(config, demo=demo, must_exist=must_exist)

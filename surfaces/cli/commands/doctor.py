@@ -11,11 +11,11 @@ from typing import TYPE_CHECKING
 
 import click
 
+from interlock.agent.health import Health
 from interlock.core.errors import BadInput, InterlockError
 from interlock.surfaces.cli.options import RuntimeOptions, add_data_source_options, add_json_option
 
 if TYPE_CHECKING:
-    from interlock.agent.health import Health
     from interlock.agent.runtime import Runtime
     from interlock.agent.setup.doctor.upgrade_notes import ReleaseNotes
     from interlock.core.settings import Settings
@@ -67,7 +67,6 @@ def doctor(
     It checks the database, the audit log, the model, Slack and the sandbox, and reads from each cluster and source.
     After an upgrade, it shows the notes that apply to your settings. The exit code is 1 if a check fails.
     """
-    from interlock.agent.health import Health
     from interlock.agent.setup.doctor.upgrade_notes import list_releases_after_version
     from interlock.core.settings import Settings
 
@@ -121,7 +120,6 @@ def _write_report(path: Path | None, findings: list[Health], settings: Settings)
 
 def _list_upgrade_notes(runtime: Runtime, releases: list[ReleaseNotes] | None) -> list[Health]:
     """Without `releases`, take those whose notes the database records as unread."""
-    from interlock.agent.health import Health
     from interlock.agent.setup.doctor.upgrade_notes import list_unread_releases, select_upgrade_notes
     from interlock.core.store.earlier_revision import read_dismissed_version, read_earlier_revision
 
@@ -140,7 +138,6 @@ def _list_upgrade_notes(runtime: Runtime, releases: list[ReleaseNotes] | None) -
 
 def _run_demo_investigation(runtime_options: RuntimeOptions, earlier_findings: list[Health]) -> list[Health]:
     """Investigate the demo, if the first model has passed its probe and so the policy allows it."""
-    from interlock.agent.health import Health
     from interlock.surfaces.cli.demo_investigation import CHECK_NAME, investigate_demo
 
     try:
@@ -157,7 +154,6 @@ def _run_demo_investigation(runtime_options: RuntimeOptions, earlier_findings: l
 
 
 def _run_alert_trial(runtime_options: RuntimeOptions) -> list[Health]:
-    from interlock.agent.health import Health
     from interlock.surfaces.cli.alert_trial import CHECK_NAME, run_alert_trial
 
     click.echo("Triaging a test alert. With a language model, this can take a minute.", err=True)

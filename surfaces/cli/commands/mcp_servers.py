@@ -14,6 +14,7 @@ from typing import TYPE_CHECKING
 import click
 
 from interlock.core.errors import InterlockError, NeedsDecision, UnknownName, Unreachable
+from interlock.core.identity import local_principal
 from interlock.surfaces.cli.options import add_config_option, add_json_option
 
 if TYPE_CHECKING:
@@ -83,7 +84,6 @@ def accept(server: str, tools: tuple[str, ...], yes: bool, config: Path | None) 
     Models receive these definitions unchanged, so read them first. Without TOOL, all listed tools are
     included.
     """
-    from interlock.core.identity import local_principal
     from interlock.tools.sources.mcp.acceptance import accept_reviewed_tools, compare_tools_with_accepted
 
     with _open_mcp_servers(config) as (servers, record):

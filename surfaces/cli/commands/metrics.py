@@ -8,6 +8,7 @@ import json
 from dataclasses import dataclass
 from functools import wraps
 from math import ceil
+from pathlib import Path
 from typing import TYPE_CHECKING
 
 import click
@@ -208,7 +209,6 @@ def _print_time_series(evidence: Evidence, svg_path: str | None, *, as_json: boo
     With `as_json`, print JSON instead. If `svg_path` is given and the result has values over time, also write
     a chart to that file.
     """
-    from pathlib import Path
 
     from interlock.core.formats.json_view import view_json
     from interlock.tools.sources.metrics.chart import parse_series_points, render_chart_svg, render_sparkline

@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING
 import click
 
 from interlock.core.errors import BadInput, InterlockError
+from interlock.core.identity import Principal
 from interlock.core.own_files.mistakes import refuse_mistakes
 from interlock.surfaces.cli.options import add_config_option, add_json_option, load_cli_settings
 
@@ -95,7 +96,6 @@ def explain(
     as_json: bool,
 ) -> None:
     """Show whether a principal may do something, and which rule decides it; exit code 3 if it is denied."""
-    from interlock.core.identity import Principal
     from interlock.core.policy import AuthzRequest, enforce
     from interlock.core.policy.cedar import CedarPolicy
 

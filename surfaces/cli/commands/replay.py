@@ -6,6 +6,7 @@ from __future__ import annotations
 
 import os
 from collections.abc import Iterator
+from dataclasses import asdict
 from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING, Literal
@@ -203,7 +204,6 @@ def diff(first: str, second: str, as_json: bool) -> None:
     prints them in full.
     """
     import json
-    from dataclasses import asdict
 
     from interlock.core.redaction import Redactor
     from interlock.replay.diff import diff_recordings, load_recorded_resources

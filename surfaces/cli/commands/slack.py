@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING
 
 import click
 
+from interlock.core.errors import BadInput
 from interlock.surfaces.cli.options import RuntimeOptions, add_data_source_options
 
 if TYPE_CHECKING:
@@ -31,7 +32,6 @@ def slack(context: click.Context, source: RuntimeOptions) -> int:
     """
     if context.invoked_subcommand:
         return 0
-    from interlock.core.errors import BadInput
     from interlock.surfaces.follow_ups import register_change_jobs
     from interlock.surfaces.serve_settings import ServeSettings
     from interlock.surfaces.service.service_log import configure_service_logging

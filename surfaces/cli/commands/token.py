@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import json
-import os
 from collections.abc import Iterator
 from contextlib import contextmanager
 from datetime import timedelta
@@ -13,7 +12,7 @@ from typing import TYPE_CHECKING
 import click
 
 from interlock.core.identity import local_principal
-from interlock.surfaces.cli.options import add_config_option, add_json_option, load_cli_settings
+from interlock.surfaces.cli.options import add_config_option, add_json_option
 
 if TYPE_CHECKING:
     from interlock.core.audit import AuditLog
@@ -93,15 +92,9 @@ def revoke(token_id: str, config: Path | None) -> None:
 
 @contextmanager
 def _open_tokens_and_audit_log(config: Path | None) -> Iterator[tuple[Tokens, AuditLog]]:
-    from interlock.core.audit.factory import open_audit_log
     from interlock.core.clock import SystemClock
     from interlock.core.identity.tokens import Tokens
-    from interlock.core.settings.load import resolve_state_dir
-    from interlock.core.store import open_configured_store
+    from interlock.surfaces.cli.audit_session import open_audit_session
 
-    settings, directory = load_cli_settings(config), resolve_state_dir(os.environ)
-    store = open_configured_store(settings, directory)
-    try:
-        yield Tokens(store, SystemClock()), open_audit_log(settings, store, SystemClock(), directory)
-    finally:
-        store.close()
+    with open_audit_session(config) as session:
+        yield Tokens(session.store, SystemClock()), session.log

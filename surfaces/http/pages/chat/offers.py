@@ -10,7 +10,6 @@ from __future__ import annotations
 from collections.abc import Callable
 from dataclasses import replace
 from functools import partial
-from typing import TYPE_CHECKING
 from urllib.parse import quote
 
 from fastapi import APIRouter, Request
@@ -19,6 +18,7 @@ from fastapi.responses import RedirectResponse, Response
 from interlock.agent.changes.offers.steps import format_offer_path
 from interlock.agent.incidents.answers import load_triage_turn
 from interlock.agent.incidents.client import IncidentClient
+from interlock.approvals.state.changes import Change
 from interlock.core.errors import NotFound, PolicyDenied
 from interlock.core.store.conversations import format_turn_reference
 from interlock.surfaces.auth.authn import Caller
@@ -27,9 +27,6 @@ from interlock.surfaces.http.pages.chat.context import ChatContext
 from interlock.surfaces.http.pages.html import render_tag
 from interlock.surfaces.http.pages.layout import render_page
 from interlock.surfaces.http.pages.responses import PostedForm, build_html_response
-
-if TYPE_CHECKING:
-    from interlock.approvals.state.changes import Change
 
 
 class OfferRoutes:
