@@ -23,7 +23,8 @@ The last two are also an Outage: accepted work waits for their end, and uses up 
 from __future__ import annotations
 
 import difflib
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Iterable, Iterator
+from contextlib import contextmanager
 
 
 class InterlockError(Exception):
@@ -136,6 +137,17 @@ class StoreAway(StoreFailed, Outage):
 
 class ChatAway(Unreachable, Outage):
     """The chat service gave no verdict: it is down, asks for a pause, or has not finished a look-up."""
+
+
+@contextmanager
+def suppress_read_errors() -> Iterator[None]:
+    """Suppress each InterlockError except StoreFailed, after which the work must be tried again."""
+    try:
+        yield
+    except StoreFailed:
+        raise
+    except InterlockError:
+        pass
 
 
 def find_similar_names(name: str, known_names: Iterable[str], *, limit: int = 3) -> list[str]:

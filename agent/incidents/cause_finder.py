@@ -17,7 +17,7 @@ from pydantic import JsonValue
 from interlock.agent.incidents.causes import build_alert_scope, find_alert_cause, get_alert_subject
 from interlock.agent.incidents.incident import AlertCause, IncidentAlert
 from interlock.core.cancellation import map_in_threads
-from interlock.core.errors import InterlockError, StoreFailed
+from interlock.core.errors import suppress_read_errors
 from interlock.core.formats.json_view import JsonView, view_json
 from interlock.tools.analysis.diagnose.causes_only import DiagnoseCauses
 from interlock.tools.analysis.diagnose.inputs.scope import MAX_ALERTS, AlertIn
@@ -157,10 +157,7 @@ def _diagnose_alerts(runner: ToolRunner, alerts: Sequence[IncidentAlert]) -> tup
 
 def _call_tool_or_skip(runner: ToolRunner, tool: Tool[Any], args: dict[str, JsonValue]) -> JsonView:
     """Return a tool's data, or an empty view if it cannot be read. The labels then group the alerts alone."""
-    try:
+    data = None
+    with suppress_read_errors():
         data = None if runner.unreachable_clusters else runner.call_given_tool(tool, args).data
-    except StoreFailed:
-        raise
-    except InterlockError:
-        data = None
     return view_json(data)

@@ -220,6 +220,7 @@ class _TurnSteps:
         models = self.models
         reads = self.reads
         remarks = self.remarks
+        assert self.briefing  # every turn with a model has one
         own_records = OwnRecords(runtime, inquiry, models, reads, remarks)
         investigator = Investigator(
             runtime, inquiry, models, reads, remarks, self.destination, self.briefing, self.notes

@@ -41,7 +41,7 @@ class ContextGatherer:
     models: TurnModels
     reads: TurnReads
     remarks: Remarks
-    briefing: TeamBriefing | None
+    briefing: TeamBriefing
     notes: TurnNotes
     own_records: OwnRecords
     investigator: Investigator
@@ -56,8 +56,6 @@ class ContextGatherer:
         )
         with self.reads.limit_unasked_reads():
             context_text = "\n\n".join(self._gather_blocks(previous_question, emit))
-        if self.briefing is None:
-            return context_text
         earlier_briefs = [previous_turn.answer.brief for previous_turn in self.inquiry.previous_turns]
         return context_text + self.briefing.load_instructions_for_question(
             self.inquiry.named_clusters or [self.briefing.cluster],

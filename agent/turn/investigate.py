@@ -46,7 +46,7 @@ class ModelInvestigation:
     reads: TurnReads
     remarks: Remarks
     spend: Spend
-    briefing: TeamBriefing | None
+    briefing: TeamBriefing
     call_tool: ToolCaller
     investigation_tool: CompositeTool
     channel_tool: CompositeTool | None
@@ -90,7 +90,7 @@ class ModelInvestigation:
             + REVISION_PROMPT,
             initial_context=initial_context,
             composite_tools=composite_tools,
-            load_instructions=self.briefing.load_instructions_for_evidence if self.briefing else lambda _: "",
+            load_instructions=self.briefing.load_instructions_for_evidence,
             name_speaker=name_speaker,
         )
         model_output = ModelAnswer("", failed=True)

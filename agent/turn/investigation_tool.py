@@ -69,7 +69,7 @@ class Investigator:
     reads: TurnReads
     remarks: Remarks
     destination: Destination
-    briefing: TeamBriefing | None
+    briefing: TeamBriefing
     notes: TurnNotes
 
     def build_tool(self) -> CompositeTool:
@@ -117,8 +117,6 @@ class Investigator:
             self.remarks.notices.append(notice)
             blocks.append(_SHARED_READS_PROMPT.format(time=format_time(shared_reads.read_at)))
         text = "\n\n".join([*blocks, *self.notes.recall_notes_for_model(subject)])
-        if self.briefing is None:
-            return text
         namespaces = {
             str(call.call.args.get("namespace", "")) for call in reader.calls if call.call.tool == "diagnose"
         }

@@ -31,7 +31,7 @@ class ModelToolGuard:
     inquiry: Inquiry
     reads: TurnReads
     destination: Destination
-    briefing: TeamBriefing | None
+    briefing: TeamBriefing
 
     def call_tool(self, name: str, args: Mapping[str, JsonValue]) -> Evidence:
         """Call a tool. What its error reveals restricts the answer's readers, as a result does."""
@@ -67,8 +67,6 @@ class ModelToolGuard:
 
     def _require_instructions(self, cluster: str, request: JsonView) -> None:
         """Send a change back once, if the model lacks the team's instructions for its place."""
-        if self.briefing is None:
-            return
         possible_namespaces = set(iter_json_strings(dict(request.raw)))
         instructions = self.briefing.load_instructions(cluster, possible_namespaces, "")
         if self.briefing.has_unread_instructions():

@@ -19,7 +19,7 @@ from interlock.approvals.settings import ApprovalsSettings
 from interlock.approvals.state.changes import Change
 from interlock.approvals.state.follow_ups import VERB_BY_REQUEST_OUTCOME, Progress, RequestOutcome, Stage
 from interlock.approvals.tasks.requests.bound_request import BoundRequest, OutcomeReading
-from interlock.core.errors import InterlockError, StoreFailed
+from interlock.core.errors import InterlockError, suppress_read_errors
 from interlock.core.identity import Principal
 from interlock.core.text.wording import format_time_of_day
 
@@ -89,14 +89,11 @@ def _read_outcome(
     """Return None if the source could not be read."""
     args = sent_request.args
     assert args.seen_target is not None
-    try:
+    with suppress_read_errors():
         parameters = request.validate_parameters(args.parameters)
         with open_request_source(runtime, sent_request.requester, request) as (fetch_json, _):
             return request.read_outcome(fetch_json, parameters, args.seen_target.fields)
-    except StoreFailed:
-        raise
-    except InterlockError:
-        return None
+    return None
 
 
 def _record_outcome(

@@ -70,7 +70,7 @@ from interlock.agent.changes.follow_up.traffic import describe_missing_traffic
 from interlock.agent.incidents.store import IncidentStore
 from interlock.approvals.settings import ApprovalsSettings
 from interlock.approvals.state.follow_ups import FollowUpStore, PresentState, Progress, SymptomToEnd
-from interlock.core.errors import InterlockError, StoreFailed
+from interlock.core.errors import suppress_read_errors
 from interlock.core.identity import Principal, PrincipalKind
 from interlock.core.identity.last_signins import LastSignIns
 from interlock.core.policy.active_policy import build_scim_directory
@@ -185,12 +185,9 @@ class ChangeFollower:
         tool_runner = self._build_requester_tool_runner(change)
         settings = self._runtime.settings.get_section(ApprovalsSettings)
         targets = filter(None, list_step_targets(change))
-        try:
+        release_workloads = []
+        with suppress_read_errors():
             release_workloads = list_rolled_back_workloads(tool_runner, change, settings)
-        except StoreFailed:
-            raise
-        except InterlockError:
-            release_workloads = []
         began_at = self._clock.now()
         symptom = diagnose_current_symptom(tool_runner, *targets, *release_workloads)
         return symptom.model_copy(update={"seen_at": began_at}) if symptom else None
@@ -234,12 +231,9 @@ class ChangeFollower:
         ]
         if not alerts:
             return progress
-        try:
+        alert_series = None
+        with suppress_read_errors():
             alert_series = measure_alert(self._build_requester_tool_runner(change), alerts, change.cluster)
-        except StoreFailed:
-            raise
-        except InterlockError:
-            alert_series = None
         return progress.model_copy(update={"alert_series": alert_series, "has_read_alert_rule": True})
 
     def _follow_execution(

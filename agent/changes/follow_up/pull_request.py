@@ -23,7 +23,7 @@ from interlock.approvals.framework.ownership import find_gitops_owner_in_metadat
 from interlock.approvals.state.follow_ups import Progress
 from interlock.core.clusters.objects import KubeObject, ObjectRef
 from interlock.core.clusters.quantities import is_same_quantity
-from interlock.core.errors import InterlockError, StoreFailed
+from interlock.core.errors import InterlockError, StoreFailed, suppress_read_errors
 from interlock.core.formats.json_view import JsonView
 from interlock.core.text.wording import format_name_list
 from interlock.tools.analysis.changes.model import parse_changes_from_tool_data
@@ -292,10 +292,7 @@ def _fetch_pull_request(
 def _fetch_tool_data(
     tool_runner: ToolRunner, tool: str, args: Mapping[str, JsonValue]
 ) -> Mapping[str, JsonValue]:
-    try:
+    with suppress_read_errors():
         data = tool_runner.call_tool(tool, args).data
-    except StoreFailed:
-        raise
-    except InterlockError:
-        return {}
-    return data if isinstance(data, dict) else {}
+        return data if isinstance(data, dict) else {}
+    return {}

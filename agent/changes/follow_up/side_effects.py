@@ -25,7 +25,7 @@ from interlock.approvals.settings import ApprovalsSettings
 from interlock.approvals.state.changes import Change
 from interlock.core.clock import parse_time
 from interlock.core.clusters.objects import ObjectRef
-from interlock.core.errors import InterlockError, NotFound, StoreFailed
+from interlock.core.errors import InterlockError, NotFound, StoreFailed, suppress_read_errors
 from interlock.core.formats.json_view import JsonView, view_json
 from interlock.tools.analysis.diagnose.problem import Symptom
 from interlock.tools.registry import ToolRunner
@@ -79,12 +79,9 @@ def check_touched_workloads(
 
 def can_touch_workloads(tool_runner: ToolRunner, change: Change, settings: ApprovalsSettings) -> bool:
     """Return whether a change touches a workload, or that cannot be read."""
-    try:
+    with suppress_read_errors():
         return bool(_list_touched_workloads(tool_runner, [change], settings))
-    except StoreFailed:
-        raise
-    except InterlockError:
-        return True
+    return True
 
 
 def _list_touched_workloads(

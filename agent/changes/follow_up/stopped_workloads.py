@@ -14,7 +14,7 @@ from interlock.agent.investigation.names import parse_object_ref
 from interlock.approvals.state.follow_ups import SymptomToEnd
 from interlock.approvals.state.symptoms import SymptomProbe
 from interlock.core.clusters.objects import ObjectRef
-from interlock.core.errors import InterlockError, NotFound, StoreFailed
+from interlock.core.errors import NotFound, suppress_read_errors
 from interlock.core.formats.json_view import view_json
 from interlock.tools.registry import ToolRunner
 from interlock.tools.sources.kubernetes.query import QueryData
@@ -34,14 +34,11 @@ def find_stop_doubt(
     tool_runner: ToolRunner, symptom: SymptomToEnd, targets: Sequence[ObjectRef], namespace: str
 ) -> Doubt:
     """Say whether the symptom may be gone only because something stopped. The fix changed `targets`."""
-    try:
+    with suppress_read_errors():
         if symptom.measured:
             return _find_measured_doubt(tool_runner, symptom.measured.probe, targets, namespace)
         return _find_diagnosed_doubt(tool_runner, symptom, namespace)
-    except StoreFailed:
-        raise
-    except InterlockError:
-        return Doubt("I could not read whether its workload still runs", is_temporary=True)
+    return Doubt("I could not read whether its workload still runs", is_temporary=True)
 
 
 def _find_diagnosed_doubt(tool_runner: ToolRunner, symptom: SymptomToEnd, namespace: str) -> Doubt:

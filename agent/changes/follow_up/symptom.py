@@ -17,7 +17,7 @@ from interlock.agent.investigation.diagnosis import CitedProblem
 from interlock.agent.investigation.names import parse_object_ref
 from interlock.approvals.state.follow_ups import SymptomState, SymptomToEnd
 from interlock.core.clusters.objects import ObjectRef
-from interlock.core.errors import InterlockError, StoreFailed
+from interlock.core.errors import InterlockError, StoreFailed, suppress_read_errors
 from interlock.core.evidence.gaps import Gap
 from interlock.core.evidence.good_news import Unproven, conclude_good_news
 from interlock.core.formats.json_view import view_json
@@ -129,14 +129,11 @@ def list_affected_objects(tool_runner: ToolRunner, target: ObjectRef) -> list[Ob
     if target.kind not in ("ConfigMap", "PersistentVolumeClaim"):
         return [target]
     target_args = {"kind": target.kind.lower(), "namespace": target.namespace, "name": target.name}
-    try:
+    with suppress_read_errors():
         evidence = tool_runner.call_tool("kubernetes_uses", target_args)
-    except StoreFailed:
-        raise
-    except InterlockError:
-        return []
-    user_names = view_json(evidence.data).get_string_list("users")
-    return [user for user in map(parse_object_ref, user_names) if user]
+        user_names = view_json(evidence.data).get_string_list("users")
+        return [user for user in map(parse_object_ref, user_names) if user]
+    return []
 
 
 def check_symptom(

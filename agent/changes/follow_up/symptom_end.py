@@ -18,7 +18,7 @@ from interlock.approvals.state.follow_ups import Progress, SymptomToEnd
 from interlock.approvals.state.symptoms import MeasuredSymptom
 from interlock.core.clock import parse_time
 from interlock.core.clusters.objects import ObjectRef
-from interlock.core.errors import InterlockError, StoreFailed
+from interlock.core.errors import suppress_read_errors
 from interlock.tools.registry import ToolRunner
 
 _MAX_READ_PODS = 20
@@ -46,7 +46,7 @@ def measure_symptom_end(
     seen_at = get_last_seen_time(progress, symptom) or written_at
     clean_at = progress.clean_since or now
     end = None
-    try:
+    with suppress_read_errors():
         if measured := symptom.measured:
             clean_at = next((sample.at for sample in progress.samples if sample.at > seen_at), clean_at)
             if measured.probe.lines:
@@ -58,10 +58,6 @@ def measure_symptom_end(
             for workload in list_symptom_objects(symptom) if symptom.kind in POD_FAILURES else ():
                 end_times += _list_ready_times(tool_runner, workload, seen_at)
             end = SymptomEnd(max(end_times)) if end_times else None
-    except StoreFailed:
-        raise
-    except InterlockError:
-        end = None
     return end if end and end.at <= clean_at else SymptomEnd(clean_at, is_exact=False)
 
 

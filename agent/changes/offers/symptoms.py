@@ -6,7 +6,7 @@ import re
 
 from interlock.agent.changes.follow_up.measurement import measure_baseline
 from interlock.approvals.state.symptoms import MeasuredSymptom, SymptomProbe
-from interlock.core.errors import InterlockError, StoreFailed
+from interlock.core.errors import suppress_read_errors
 from interlock.tools.analysis.compare.headline import describe_difference_kind
 from interlock.tools.analysis.compare.model import Difference
 from interlock.tools.registry import ToolRunner
@@ -36,9 +36,6 @@ def measure_difference(
         among=rf"{field_pattern}\w",
         at_most=round(shift.before + (shift.after - shift.before) * _TOLERATED_PART_OF_RISE, 2),
     )
-    try:
+    with suppress_read_errors():
         return measure_baseline(probe, cluster, tool_runner.call_tool)
-    except StoreFailed:
-        raise
-    except InterlockError:
-        return None
+    return None

@@ -17,7 +17,7 @@ from interlock.agent.watches.merges.status import MergeStatus, Subject
 from interlock.approvals.state.follow_ups import SymptomToEnd
 from interlock.core.clock import format_time
 from interlock.core.clusters.objects import KubeObject, ObjectRef
-from interlock.core.errors import InterlockError, NotFound, StoreFailed
+from interlock.core.errors import NotFound, suppress_read_errors
 from interlock.core.evidence.gaps import capture_gaps, report_gap
 from interlock.core.evidence.good_news import GoodNews, conclude_good_news
 from interlock.core.formats.json_view import view_json
@@ -126,13 +126,10 @@ def _compare_behaviour(tool_runner: ToolRunner, subject: Subject) -> ComparisonR
         return ComparisonReport()
     changed_at = min(subject.changed_at, tool_runner.clock.now())
     compare_args = {"namespace": ref.namespace, "name": ref.name, "at": format_time(changed_at)}
-    try:
+    with suppress_read_errors():
         return tool_runner.call_tool("compare", compare_args).parse_data(ComparisonReport)
-    except StoreFailed:
-        raise
-    except InterlockError:
-        report_gap("logs", "failed", f"the comparison of {ref}")
-        return ComparisonReport()
+    report_gap("logs", "failed", f"the comparison of {ref}")
+    return ComparisonReport()
 
 
 def _has_earlier_log(comparison: ComparisonReport, subject: Subject) -> bool:
