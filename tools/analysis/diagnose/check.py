@@ -16,6 +16,7 @@ from interlock.tools.analysis.diagnose.model import Brief, Finding
 from interlock.tools.analysis.diagnose.problem import RemedyKind, Symptom
 
 FindFunction = Callable[[DiagnosisContext], Iterable[Finding]]
+_BRIEF_FROM_FACTS = Brief("{what}", "{next}")
 
 
 class Trait(Flag):
@@ -42,20 +43,29 @@ class Check:
 
     `brief` turns a finding into one short clause and a next step. The clause follows the subject's name and
     starts with a verb. It names no kind, namespace, pod or time. `symptom` and `remedy` classify the clause
-    and the step; a `Brief` can override them.
+    and the step; a function can override them in the `Brief` that it returns. A `Brief` in place of a
+    function is a template whose fields are the finding's facts.
 
     `explains` lists the checks whose findings on the same workload result from this check's findings.
     `pattern` matches the log lines that the check looks for; such lines get no other explanation.
     """
 
     find: FindFunction
-    brief: Callable[[Finding], Brief]
+    brief: Callable[[Finding], Brief] | Brief = _BRIEF_FROM_FACTS
     _: KW_ONLY
     symptom: Symptom
     remedy: RemedyKind
     explains: frozenset[str] = frozenset()
     pattern: Pattern | None = None
     traits: Trait = Trait.NONE
+
+    def build_brief(self, finding: Finding) -> Brief:
+        """Return the clause and the next step for one of this check's findings."""
+        if not isinstance(self.brief, Brief):
+            return self.brief(finding)
+        return Brief(
+            self.brief.problem.format_map(finding.facts), self.brief.next_step.format_map(finding.facts)
+        )
 
     def has_trait(self, trait: Trait) -> bool:
         """Return whether the check declares or implies a trait."""

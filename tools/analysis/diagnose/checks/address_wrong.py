@@ -18,7 +18,6 @@ from interlock.core.text.wording import format_name_list
 from interlock.tools.analysis.diagnose.check import Check, cache_findings_per_context
 from interlock.tools.analysis.diagnose.checks import connection_failure
 from interlock.tools.analysis.diagnose.findings.object_findings import (
-    build_brief_from_facts,
     build_object_finding,
 )
 from interlock.tools.analysis.diagnose.inputs.context import DiagnosisContext
@@ -141,6 +140,4 @@ def link_wrong_address_to_failure(context: DiagnosisContext, cause: Finding, eff
     return f"{effect.workload} logs the address that {cause.workload} is set to" if is_same_address else ""
 
 
-CHECK = Check(
-    find_wrong_addresses, build_brief_from_facts, symptom=Symptom.UNREACHABLE, remedy=RemedyKind.FIX_CONFIG
-)
+CHECK = Check(find_wrong_addresses, symptom=Symptom.UNREACHABLE, remedy=RemedyKind.FIX_CONFIG)

@@ -53,17 +53,12 @@ def find_blocked_brokers(context: DiagnosisContext) -> Iterator[Finding]:
         yield replace(finding, state="active", until=None, facts=lasting_facts)
 
 
-def build_blocked_broker_brief(finding: Finding) -> Brief:
-    scarce_resource = finding.facts["key"]
-    return Brief(
-        f"blocks all who publish to it: it ran short of {scarce_resource}",
-        f"see which queue has no consumer, or give it more {scarce_resource}",
-    )
-
-
 CHECK = Check(
     find_blocked_brokers,
-    build_blocked_broker_brief,
+    Brief(
+        "blocks all who publish to it: it ran short of {key}",
+        "see which queue has no consumer, or give it more {key}",
+    ),
     symptom=Symptom.SATURATED,
     remedy=RemedyKind.FREE_SPACE,
     traits=Trait.LOGGED,

@@ -41,17 +41,12 @@ def find_full_caches(context: DiagnosisContext) -> Iterator[Finding]:
         yield build_log_finding(context, "cache_full", "resource_exhaustion", group, headline, PATTERN)
 
 
-def build_full_cache_brief(finding: Finding) -> Brief:
-    cache_product = finding.facts["key"]
-    return Brief(
-        f"cannot write to its {cache_product}: that has reached its own memory limit and may drop nothing",
-        f"find what fills the {cache_product}, let its keys expire, or raise its maxmemory",
-    )
-
-
 CHECK = Check(
     find_full_caches,
-    build_full_cache_brief,
+    Brief(
+        "cannot write to its {key}: that has reached its own memory limit and may drop nothing",
+        "find what fills the {key}, let its keys expire, or raise its maxmemory",
+    ),
     symptom=Symptom.SATURATED,
     remedy=RemedyKind.FREE_SPACE,
     traits=Trait.LOGGED,

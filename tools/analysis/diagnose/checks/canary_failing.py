@@ -21,7 +21,6 @@ from interlock.core.clusters.rules.ingresses import list_rule_routes
 from interlock.core.text.linear_regex import LineBlocks, compile_linear
 from interlock.tools.analysis.diagnose.check import Check
 from interlock.tools.analysis.diagnose.findings.object_findings import (
-    build_brief_from_facts,
     build_object_finding,
 )
 from interlock.tools.analysis.diagnose.findings.phrases import quote_excerpt
@@ -186,7 +185,6 @@ def _build_failing_canary_finding(
 
 CHECK = Check(
     find_failing_canaries,
-    build_brief_from_facts,
     symptom=Symptom.REQUEST_ERRORS,
     remedy=RemedyKind.FIX_CONFIG,
 )

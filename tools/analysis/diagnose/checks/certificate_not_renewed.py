@@ -23,7 +23,6 @@ from interlock.tools.analysis.diagnose.findings.log_findings import (
     build_log_finding,
     group_matching_log_lines,
 )
-from interlock.tools.analysis.diagnose.findings.object_findings import build_brief_from_facts
 from interlock.tools.analysis.diagnose.findings.phrases import quote_excerpt
 from interlock.tools.analysis.diagnose.inputs.container_logs import read_container_log
 from interlock.tools.analysis.diagnose.inputs.context import DiagnosisContext
@@ -233,7 +232,6 @@ def link_failed_renewal_to_effect(context: DiagnosisContext, cause: Finding, eff
 
 CHECK = Check(
     find_unrenewed_certificates,
-    build_brief_from_facts,
     pattern=PATTERN,
     symptom=Symptom.CERTIFICATE,
     remedy=RemedyKind.FIX_CONFIG,

@@ -20,7 +20,6 @@ from interlock.tools.analysis.diagnose.findings.log_findings import (
     build_log_finding,
     group_matching_log_lines,
 )
-from interlock.tools.analysis.diagnose.findings.object_findings import build_brief_from_facts
 from interlock.tools.analysis.diagnose.findings.phrases import quote_excerpt
 from interlock.tools.analysis.diagnose.findings.workload_state import RECENT_WINDOW, is_recent
 from interlock.tools.analysis.diagnose.inputs.context import DiagnosisContext
@@ -89,7 +88,6 @@ def _build_closed_channel_finding(context: DiagnosisContext, group: LogLineGroup
 
 CHECK = Check(
     find_disconnected_consumers,
-    build_brief_from_facts,
     explains=frozenset({"application_errors", "fell_silent"}),
     symptom=Symptom.STALLED,
     remedy=RemedyKind.RESTART,

@@ -19,7 +19,6 @@ from interlock.tools.analysis.diagnose.findings.log_findings import (
     build_log_finding,
     group_matching_log_lines,
 )
-from interlock.tools.analysis.diagnose.findings.object_findings import build_brief_from_facts
 from interlock.tools.analysis.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.analysis.diagnose.log_lines import WorkloadLogLine
 from interlock.tools.analysis.diagnose.model import Finding
@@ -63,7 +62,6 @@ def find_killed_worker_processes(context: DiagnosisContext) -> Iterator[Finding]
 
 CHECK = Check(
     find_killed_worker_processes,
-    build_brief_from_facts,
     pattern=PATTERN,
     symptom=Symptom.OOM_KILLED,
     remedy=RemedyKind.SET_RESOURCES,

@@ -20,7 +20,6 @@ from interlock.core.clusters.pod_template import list_config_references
 from interlock.core.formats.json_view import JsonView
 from interlock.tools.analysis.diagnose.check import Check
 from interlock.tools.analysis.diagnose.findings.object_findings import (
-    build_brief_from_facts,
     build_object_finding,
 )
 from interlock.tools.analysis.diagnose.inputs.context import DiagnosisContext
@@ -104,6 +103,4 @@ def _build_unread_config_finding(workload: ObjectRef, config_map: KubeObject, ed
     )  # fmt: skip
 
 
-CHECK = Check(
-    find_unread_config_edits, build_brief_from_facts, symptom=Symptom.MISCONFIGURED, remedy=RemedyKind.RESTART
-)
+CHECK = Check(find_unread_config_edits, symptom=Symptom.MISCONFIGURED, remedy=RemedyKind.RESTART)

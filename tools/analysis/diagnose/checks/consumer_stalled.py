@@ -105,13 +105,9 @@ def _build_stalled_consumer_finding(
     return replace(finding, state="active")
 
 
-def build_stalled_consumer_brief(finding: Finding) -> Brief:
-    return Brief(finding.facts["how"], "look at the record that it does not get past")
-
-
 CHECK = Check(
     find_stalled_consumers,
-    build_stalled_consumer_brief,
+    Brief("{how}", "look at the record that it does not get past"),
     symptom=Symptom.STALLED,
     remedy=RemedyKind.INVESTIGATE,
 )

@@ -18,7 +18,6 @@ from interlock.core.clusters.objects import ObjectRef
 from interlock.core.clusters.quantities import parse_quantity
 from interlock.tools.analysis.diagnose.check import Check
 from interlock.tools.analysis.diagnose.findings.object_findings import (
-    build_brief_from_facts,
     build_object_finding,
 )
 from interlock.tools.analysis.diagnose.inputs.context import DiagnosisContext
@@ -81,7 +80,6 @@ def _list_pod_cpu_usage(context: DiagnosisContext, workload: ObjectRef) -> list[
 
 CHECK = Check(
     find_lowered_cpu_limit_throttling,
-    build_brief_from_facts,
     symptom=Symptom.SLOW,
     remedy=RemedyKind.SET_RESOURCES,
 )

@@ -20,7 +20,6 @@ from interlock.core.clusters.quantities import parse_quantity
 from interlock.core.text.linear_regex import compile_linear
 from interlock.tools.analysis.diagnose.check import Check
 from interlock.tools.analysis.diagnose.findings.object_findings import (
-    build_brief_from_facts,
     build_object_finding,
 )
 from interlock.tools.analysis.diagnose.findings.workload_state import RECENT_WINDOW, is_recent
@@ -134,7 +133,6 @@ def link_throttling_to_slow_caller(context: DiagnosisContext, cause: Finding, ef
 
 CHECK = Check(
     find_default_cpu_limit_throttling,
-    build_brief_from_facts,
     explains=frozenset({"slower_and_slower", "new_warning"}),
     symptom=Symptom.SLOW,
     remedy=RemedyKind.SET_RESOURCES,

@@ -17,7 +17,6 @@ from interlock.core.clusters.objects import ObjectRef, build_ref
 from interlock.tools.analysis.diagnose.check import Check
 from interlock.tools.analysis.diagnose.checks.cronjob_late import compute_longest_cron_interval
 from interlock.tools.analysis.diagnose.findings.object_findings import (
-    build_brief_from_facts,
     build_object_finding,
 )
 from interlock.tools.analysis.diagnose.inputs.context import DiagnosisContext
@@ -60,7 +59,6 @@ def find_blocked_cronjobs(context: DiagnosisContext) -> Iterator[Finding]:
 
 CHECK = Check(
     find_blocked_cronjobs,
-    build_brief_from_facts,
     explains=frozenset({"cronjob_late"}),
     symptom=Symptom.JOB_LATE,
     remedy=RemedyKind.DELETE_JOB,

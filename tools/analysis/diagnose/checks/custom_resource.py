@@ -18,7 +18,6 @@ from interlock.core.clusters.objects import KubeObject, ObjectRef, build_ref
 from interlock.core.formats.json_view import JsonView
 from interlock.tools.analysis.diagnose.check import Check
 from interlock.tools.analysis.diagnose.findings.object_findings import (
-    build_brief_from_facts,
     build_object_finding,
     find_workload_by_similar_name,
 )
@@ -118,7 +117,6 @@ def _find_last_child_event(context: DiagnosisContext, ref: ObjectRef, known_mess
 
 CHECK = Check(
     find_unready_custom_resources,
-    build_brief_from_facts,
     symptom=Symptom.NOT_READY,
     remedy=RemedyKind.INVESTIGATE,
 )

@@ -17,7 +17,6 @@ from datetime import timedelta
 from interlock.core.clusters.objects import KubeObject, build_ref
 from interlock.tools.analysis.diagnose.check import Check
 from interlock.tools.analysis.diagnose.findings.object_findings import (
-    build_brief_from_facts,
     build_object_finding,
 )
 from interlock.tools.analysis.diagnose.inputs.context import DiagnosisContext
@@ -68,7 +67,6 @@ def _build_stuck_deletion_finding(
 
 CHECK = Check(
     find_stuck_deletions,
-    build_brief_from_facts,
     symptom=Symptom.STUCK_DELETION,
     remedy=RemedyKind.REPAIR_DEPENDENCY,
 )

@@ -19,7 +19,6 @@ from interlock.core.clusters.rules.placement import find_untolerated_taint, is_n
 from interlock.core.text.wording import format_name_list
 from interlock.tools.analysis.diagnose.check import Check
 from interlock.tools.analysis.diagnose.findings.object_findings import (
-    build_brief_from_facts,
     build_object_finding,
 )
 from interlock.tools.analysis.diagnose.findings.scheduling import list_unschedulable_pods
@@ -113,7 +112,6 @@ def _list_device_plugin_daemonsets(context: DiagnosisContext, resource: str) -> 
 
 CHECK = Check(
     find_unavailable_devices,
-    build_brief_from_facts,
     explains=frozenset({"pending_resources"}),
     symptom=Symptom.UNSCHEDULABLE,
     remedy=RemedyKind.REPAIR_NODE,

@@ -17,7 +17,6 @@ from interlock.core.text.wording import format_name_list
 from interlock.tools.analysis.diagnose.check import Check
 from interlock.tools.analysis.diagnose.checks import dns_failure
 from interlock.tools.analysis.diagnose.findings.object_findings import (
-    build_brief_from_facts,
     build_object_finding,
 )
 from interlock.tools.analysis.diagnose.inputs.context import DiagnosisContext
@@ -79,7 +78,6 @@ def _explain_wrong_dns_policy(
 
 CHECK = Check(
     find_wrong_dns_policies,
-    build_brief_from_facts,
     explains=frozenset({"dns_failure", "connection_failure", "crash_loop", "probe_failing"}),
     symptom=Symptom.UNREACHABLE,
     remedy=RemedyKind.FIX_CONFIG,

@@ -17,7 +17,6 @@ from interlock.core.clusters.objects import ObjectRef, build_ref
 from interlock.core.clusters.selectors import matches_label_selector
 from interlock.tools.analysis.diagnose.check import Check
 from interlock.tools.analysis.diagnose.findings.object_findings import (
-    build_brief_from_facts,
     build_object_finding,
 )
 from interlock.tools.analysis.diagnose.inputs.context import DiagnosisContext
@@ -64,6 +63,4 @@ def find_blocked_node_drains(context: DiagnosisContext) -> Iterator[Finding]:
             yield replace(finding, related=(*finding.related, ObjectRef("Node", "", pod.node)))
 
 
-CHECK = Check(
-    find_blocked_node_drains, build_brief_from_facts, symptom=Symptom.STUCK_DELETION, remedy=RemedyKind.SCALE
-)
+CHECK = Check(find_blocked_node_drains, symptom=Symptom.STUCK_DELETION, remedy=RemedyKind.SCALE)

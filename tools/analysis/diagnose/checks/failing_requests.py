@@ -39,16 +39,12 @@ def find_high_error_rates(context: DiagnosisContext) -> Iterator[Finding]:
             )  # fmt: skip
 
 
-def build_error_rate_brief(finding: Finding) -> Brief:
-    return Brief(
-        f"fails {finding.facts['share']} of its requests (server errors, five-minute mean)",
-        "look at what it calls: its own log gives no reason",
-    )
-
-
 CHECK = Check(
     find_high_error_rates,
-    build_error_rate_brief,
+    Brief(
+        "fails {share} of its requests (server errors, five-minute mean)",
+        "look at what it calls: its own log gives no reason",
+    ),
     symptom=Symptom.REQUEST_ERRORS,
     remedy=RemedyKind.INVESTIGATE,
 )

@@ -125,13 +125,9 @@ def _is_other_workload_still_logging(context: DiagnosisContext, history: LogHist
     return False
 
 
-def build_silent_workload_brief(finding: Finding) -> Brief:
-    return Brief(finding.facts["what"], "see what it waits for, then restart it")
-
-
 CHECK = Check(
     find_silent_workloads,
-    build_silent_workload_brief,
+    Brief("{what}", "see what it waits for, then restart it"),
     symptom=Symptom.STALLED,
     remedy=RemedyKind.RESTART,
 )

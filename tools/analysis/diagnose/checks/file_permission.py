@@ -93,17 +93,11 @@ def _describe_container_user(pod: Pod, container: Container) -> str:
     return f"{f'as user {user}' if user else 'as the user of its image'}, {f'fsGroup {fs_group}' if fs_group else 'without an fsGroup'}"
 
 
-def build_file_permission_brief(finding: Finding) -> Brief:
-    folder = finding.facts["key"]
-    return Brief(
-        f"has no access to {finding.facts['path']}: permission denied",
-        f"give its user the right to {folder}, such as by fsGroup",
-    )
-
-
 CHECK = Check(
     find_file_permission_errors,
-    build_file_permission_brief,
+    Brief(
+        "has no access to {path}: permission denied", "give its user the right to {key}, such as by fsGroup"
+    ),
     symptom=Symptom.REFUSED,
     remedy=RemedyKind.FIX_CONFIG,
     traits=Trait.LOGGED,

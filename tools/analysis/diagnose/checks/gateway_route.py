@@ -16,7 +16,6 @@ from interlock.core.clusters.objects import KubeObject, ObjectRef, build_ref
 from interlock.core.formats.json_view import JsonView
 from interlock.tools.analysis.diagnose.check import Check
 from interlock.tools.analysis.diagnose.findings.object_findings import (
-    build_brief_from_facts,
     build_object_finding,
     find_workload_by_similar_name,
 )
@@ -74,6 +73,4 @@ def _build_gateway_route_finding(
                  workload=workload, since=condition.get_time("lastTransitionTime"))  # fmt: skip
 
 
-CHECK = Check(
-    find_gateway_route_errors, build_brief_from_facts, symptom=Symptom.ROUTING, remedy=RemedyKind.FIX_CONFIG
-)
+CHECK = Check(find_gateway_route_errors, symptom=Symptom.ROUTING, remedy=RemedyKind.FIX_CONFIG)

@@ -16,7 +16,6 @@ from interlock.core.clusters.objects import KubeObject, build_ref, get_scale_tar
 from interlock.core.clusters.rules.pod_resources import get_container_amount
 from interlock.tools.analysis.diagnose.check import Check
 from interlock.tools.analysis.diagnose.findings.object_findings import (
-    build_brief_from_facts,
     build_object_finding,
 )
 from interlock.tools.analysis.diagnose.inputs.context import DiagnosisContext
@@ -76,7 +75,6 @@ def _find_container_without_request(pod: Pod, resource: str) -> str:
 
 CHECK = Check(
     find_autoscalers_missing_resource_requests,
-    build_brief_from_facts,
     explains=frozenset({"hpa"}),
     symptom=Symptom.AUTOSCALING,
     remedy=RemedyKind.SET_RESOURCES,

@@ -16,7 +16,6 @@ from collections.abc import Iterator
 from interlock.core.clusters.objects import KubeObject, ObjectRef, build_ref, get_scale_target
 from interlock.tools.analysis.diagnose.check import Check
 from interlock.tools.analysis.diagnose.findings.object_findings import (
-    build_brief_from_facts,
     build_object_finding,
     find_workload_by_similar_name,
 )
@@ -88,7 +87,6 @@ def _collect_workload_aliases(workload: KubeObject) -> set[str]:
 
 CHECK = Check(
     find_autoscalers_with_missing_target,
-    build_brief_from_facts,
     explains=frozenset({"hpa", "slower_and_slower", "usage_at_limit"}),
     symptom=Symptom.AUTOSCALING,
     remedy=RemedyKind.FIX_CONFIG,

@@ -14,7 +14,6 @@ from collections.abc import Iterator
 
 from interlock.core.text.linear_regex import Match, compile_linear
 from interlock.tools.analysis.diagnose.check import Check
-from interlock.tools.analysis.diagnose.findings.object_findings import build_brief_from_facts
 from interlock.tools.analysis.diagnose.findings.signal_findings import (
     build_signal_finding,
     group_matching_signals,
@@ -62,7 +61,6 @@ def find_rejected_immutable_field_changes(context: DiagnosisContext) -> Iterator
 
 CHECK = Check(
     find_rejected_immutable_field_changes,
-    build_brief_from_facts,
     symptom=Symptom.ROLLOUT_STUCK,
     remedy=RemedyKind.FIX_CONFIG,
 )

@@ -16,7 +16,6 @@ from interlock.core.clusters.objects import KubeObject, ObjectRef, build_ref
 from interlock.core.clusters.rules.ingresses import list_service_routes
 from interlock.tools.analysis.diagnose.check import Check
 from interlock.tools.analysis.diagnose.findings.object_findings import (
-    build_brief_from_facts,
     build_object_finding,
     find_workload_by_similar_name,
 )
@@ -83,7 +82,6 @@ def _build_broken_backend_finding(
 
 CHECK = Check(
     find_broken_ingress_backends,
-    build_brief_from_facts,
     symptom=Symptom.ROUTING,
     remedy=RemedyKind.FIX_CONFIG,
 )

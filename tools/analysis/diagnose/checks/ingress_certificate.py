@@ -18,7 +18,6 @@ from interlock.core.clusters.objects import build_ref
 from interlock.tools.analysis.diagnose.check import Check
 from interlock.tools.analysis.diagnose.checks.ingress_backend import find_ingress_workload
 from interlock.tools.analysis.diagnose.findings.object_findings import (
-    build_brief_from_facts,
     build_object_finding,
 )
 from interlock.tools.analysis.diagnose.inputs.context import DiagnosisContext
@@ -69,7 +68,6 @@ def find_missing_ingress_tls_secrets(context: DiagnosisContext) -> Iterator[Find
 
 CHECK = Check(
     find_missing_ingress_tls_secrets,
-    build_brief_from_facts,
     symptom=Symptom.CERTIFICATE,
     remedy=RemedyKind.CREATE_OBJECT,
 )

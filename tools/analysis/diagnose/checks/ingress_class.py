@@ -16,7 +16,6 @@ from interlock.core.clusters.objects import build_ref
 from interlock.tools.analysis.diagnose.check import Check
 from interlock.tools.analysis.diagnose.checks.ingress_backend import find_ingress_workload
 from interlock.tools.analysis.diagnose.findings.object_findings import (
-    build_brief_from_facts,
     build_object_finding,
 )
 from interlock.tools.analysis.diagnose.inputs.context import DiagnosisContext
@@ -48,7 +47,6 @@ def find_ingresses_with_missing_class(context: DiagnosisContext) -> Iterator[Fin
 
 CHECK = Check(
     find_ingresses_with_missing_class,
-    build_brief_from_facts,
     symptom=Symptom.ROUTING,
     remedy=RemedyKind.FIX_CONFIG,
 )

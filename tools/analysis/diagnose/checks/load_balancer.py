@@ -14,7 +14,6 @@ from collections.abc import Iterator
 
 from interlock.tools.analysis.diagnose.check import Check
 from interlock.tools.analysis.diagnose.findings.object_findings import (
-    build_brief_from_facts,
     build_object_finding,
 )
 from interlock.tools.analysis.diagnose.findings.phrases import quote_excerpt
@@ -49,7 +48,6 @@ def find_load_balancers_without_address(context: DiagnosisContext) -> Iterator[F
 
 CHECK = Check(
     find_load_balancers_without_address,
-    build_brief_from_facts,
     symptom=Symptom.ROUTING,
     remedy=RemedyKind.INVESTIGATE,
 )

@@ -19,7 +19,6 @@ from interlock.core.text.linear_regex import Match, compile_linear
 from interlock.tools.analysis.diagnose.check import Check, Trait
 from interlock.tools.analysis.diagnose.checks import connection_failure
 from interlock.tools.analysis.diagnose.findings.object_findings import (
-    build_brief_from_facts,
     build_object_finding,
 )
 from interlock.tools.analysis.diagnose.findings.phrases import quote_excerpt
@@ -207,7 +206,6 @@ def _build_loopback_only_finding(
 
 CHECK = Check(
     find_loopback_only_servers,
-    build_brief_from_facts,
     explains=frozenset({"probe_failing"}),
     symptom=Symptom.ROUTING,
     remedy=RemedyKind.FIX_CONFIG,

@@ -25,7 +25,6 @@ from interlock.core.text.linear_regex import compile_linear
 from interlock.tools.analysis.diagnose.check import Check
 from interlock.tools.analysis.diagnose.checks.network_policy import list_isolating_policies
 from interlock.tools.analysis.diagnose.findings.object_findings import (
-    build_brief_from_facts,
     build_object_finding,
 )
 from interlock.tools.analysis.diagnose.inputs.context import DiagnosisContext
@@ -65,7 +64,6 @@ def _blocks_dns(policies: Sequence[KubeObject], namespace: str, protocol: str) -
 
 CHECK = Check(
     find_network_policies_blocking_dns,
-    build_brief_from_facts,
     explains=frozenset({"dns_failure", "application_errors", "connection_failure"}),
     symptom=Symptom.UNREACHABLE,
     remedy=RemedyKind.FIX_CONFIG,

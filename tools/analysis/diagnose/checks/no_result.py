@@ -109,14 +109,9 @@ def _build_zero_count_finding(workload: ObjectRef, drop: CountDrop) -> Finding:
     )  # fmt: skip
 
 
-def build_zero_count_brief(finding: Finding) -> Brief:
-    """Return the summary and next step for a count that fell to 0."""
-    return Brief(finding.facts["what"], "look at what comes in")
-
-
 CHECK = Check(
     find_counts_dropped_to_zero,
-    build_zero_count_brief,
+    Brief("{what}", "look at what comes in"),
     symptom=Symptom.STALE_DATA,
     remedy=RemedyKind.INVESTIGATE,
 )

@@ -16,7 +16,6 @@ from interlock.core.clusters.objects import KubeObject
 from interlock.core.clusters.rules.placement import NodeRequirement, NodeTerms, list_pod_node_terms
 from interlock.tools.analysis.diagnose.check import Check
 from interlock.tools.analysis.diagnose.findings.object_findings import (
-    build_brief_from_facts,
     build_object_finding,
 )
 from interlock.tools.analysis.diagnose.findings.scheduling import list_unschedulable_pods
@@ -63,7 +62,6 @@ def _format_label(requirement: NodeRequirement) -> str:
 
 CHECK = Check(
     find_pods_requiring_missing_node_labels,
-    build_brief_from_facts,
     explains=frozenset({"pending_placement", "pending_resources"}),
     symptom=Symptom.UNSCHEDULABLE,
     remedy=RemedyKind.FIX_CONFIG,

@@ -16,7 +16,6 @@ from interlock.core.clusters.objects import build_ref
 from interlock.core.text.linear_regex import compile_linear
 from interlock.tools.analysis.diagnose.check import Check
 from interlock.tools.analysis.diagnose.findings.object_findings import (
-    build_brief_from_facts,
     build_object_finding,
 )
 from interlock.tools.analysis.diagnose.inputs.context import DiagnosisContext
@@ -74,7 +73,6 @@ def explain_link_to_degraded_node(context: DiagnosisContext, cause: Finding, eff
 
 CHECK = Check(
     find_nodes_with_degraded_network,
-    build_brief_from_facts,
     symptom=Symptom.SLOW,
     remedy=RemedyKind.REPAIR_NODE,
 )

@@ -16,7 +16,6 @@ from interlock.core.clusters.objects import build_ref
 from interlock.core.text.linear_regex import compile_linear
 from interlock.tools.analysis.diagnose.check import Check
 from interlock.tools.analysis.diagnose.findings.object_findings import (
-    build_brief_from_facts,
     build_object_finding,
 )
 from interlock.tools.analysis.diagnose.inputs.context import DiagnosisContext
@@ -46,7 +45,6 @@ def find_nodes_without_network(context: DiagnosisContext) -> Iterator[Finding]:
 
 CHECK = Check(
     find_nodes_without_network,
-    build_brief_from_facts,
     explains=frozenset({"node_not_ready"}),
     symptom=Symptom.NODE_DOWN,
     remedy=RemedyKind.REPAIR_NODE,

@@ -34,17 +34,12 @@ def find_pods_without_ip_address(context: DiagnosisContext) -> Iterator[Finding]
         yield build_signal_finding(context, "pod_addresses", "resource_exhaustion", group, text)
 
 
-def build_ip_exhaustion_brief(finding: Finding) -> Brief:
-    """Return the summary and next step for an address range that is used up."""
-    return Brief(
-        "gets no address for its pods: the range is used up",
-        "enlarge the address range of the node or the subnet",
-    )
-
-
 CHECK = Check(
     find_pods_without_ip_address,
-    build_ip_exhaustion_brief,
+    Brief(
+        "gets no address for its pods: the range is used up",
+        "enlarge the address range of the node or the subnet",
+    ),
     explains=frozenset({"container_cannot_start", "pods_not_ready", "replicas_mismatch"}),
     symptom=Symptom.CANNOT_START,
     remedy=RemedyKind.ADD_CAPACITY,

@@ -16,7 +16,6 @@ from datetime import timedelta
 
 from interlock.tools.analysis.diagnose.check import Check
 from interlock.tools.analysis.diagnose.findings.object_findings import (
-    build_brief_from_facts,
     build_object_finding,
 )
 from interlock.tools.analysis.diagnose.findings.workload_state import is_pod_superseded
@@ -66,7 +65,6 @@ def _format_node_not_ready_clause(context: DiagnosisContext, node_name: str) -> 
 
 CHECK = Check(
     find_pods_stuck_terminating,
-    build_brief_from_facts,
     explains=frozenset({"pods_not_ready", "replicas_mismatch", "rollout_stuck"}),
     symptom=Symptom.STUCK_DELETION,
     remedy=RemedyKind.INVESTIGATE,

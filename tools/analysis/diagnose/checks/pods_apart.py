@@ -16,7 +16,6 @@ from collections.abc import Iterator
 from interlock.core.clusters.selectors import matches_label_selector
 from interlock.tools.analysis.diagnose.check import Check
 from interlock.tools.analysis.diagnose.findings.object_findings import (
-    build_brief_from_facts,
     build_object_finding,
 )
 from interlock.tools.analysis.diagnose.findings.scheduling import list_unschedulable_pods
@@ -62,7 +61,6 @@ def _has_self_anti_affinity(pod: Pod) -> bool:
 
 CHECK = Check(
     find_pods_blocked_by_anti_affinity,
-    build_brief_from_facts,
     explains=frozenset({"pending_placement", "pending_resources"}),
     symptom=Symptom.UNSCHEDULABLE,
     remedy=RemedyKind.ADD_CAPACITY,

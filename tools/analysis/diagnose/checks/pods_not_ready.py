@@ -50,14 +50,9 @@ def find_not_ready_pods(context: DiagnosisContext) -> Iterator[Finding]:
             )  # fmt: skip
 
 
-def build_pods_not_ready_brief(finding: Finding) -> Brief:
-    """Return the summary and next step for pods that are not Ready."""
-    return Brief("has pods that are not Ready", "read the events and the log of its pods")
-
-
 CHECK = Check(
     find_not_ready_pods,
-    build_pods_not_ready_brief,
+    Brief("has pods that are not Ready", "read the events and the log of its pods"),
     symptom=Symptom.NOT_READY,
     remedy=RemedyKind.INVESTIGATE,
     traits=Trait.ENDS_WHEN_READY,

@@ -51,16 +51,9 @@ def find_exhausted_pools(context: DiagnosisContext) -> Iterator[Finding]:
         )
 
 
-def build_pool_exhausted_brief(finding: Finding) -> Brief:
-    """Return the summary and next step for an exhausted pool or limit."""
-    return Brief(
-        f"runs out of a limited resource: {finding.facts['said']}", "raise the limit or close what holds it"
-    )
-
-
 CHECK = Check(
     find_exhausted_pools,
-    build_pool_exhausted_brief,
+    Brief("runs out of a limited resource: {said}", "raise the limit or close what holds it"),
     symptom=Symptom.SATURATED,
     remedy=RemedyKind.FIX_CONFIG,
     traits=Trait.LOGGED,

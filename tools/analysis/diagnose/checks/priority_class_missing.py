@@ -32,18 +32,11 @@ def find_missing_priority_classes(context: DiagnosisContext) -> Iterator[Finding
         yield build_signal_finding(context, "priority_class_missing", "configuration_error", group, text)
 
 
-def build_missing_priority_class_brief(finding: Finding) -> Brief:
-    """Return the summary and next step for a missing PriorityClass."""
-    class_name = finding.facts["key"]
-    return Brief(
-        f"cannot create pods: PriorityClass {class_name} does not exist",
-        f"create PriorityClass {class_name} or name another",
-    )
-
-
 CHECK = Check(
     find_missing_priority_classes,
-    build_missing_priority_class_brief,
+    Brief(
+        "cannot create pods: PriorityClass {key} does not exist", "create PriorityClass {key} or name another"
+    ),
     explains=frozenset({"admission_denied", "replicas_mismatch", "rollout_stuck"}),
     symptom=Symptom.NOT_CREATED,
     remedy=RemedyKind.CREATE_OBJECT,

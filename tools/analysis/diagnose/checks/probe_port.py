@@ -15,7 +15,6 @@ from collections.abc import Iterator
 from interlock.core.formats.json_view import JsonView
 from interlock.tools.analysis.diagnose.check import Check
 from interlock.tools.analysis.diagnose.findings.object_findings import (
-    build_brief_from_facts,
     build_object_finding,
 )
 from interlock.tools.analysis.diagnose.inputs.context import DiagnosisContext
@@ -71,7 +70,6 @@ def _find_undeclared_probe_port(container: JsonView, probe_type: str) -> tuple[s
 
 CHECK = Check(
     find_probes_with_undeclared_port,
-    build_brief_from_facts,
     explains=frozenset({"probe_failing", "pods_not_ready", "replicas_mismatch", "rollout_stuck"}),
     symptom=Symptom.NOT_READY,
     remedy=RemedyKind.FIX_CONFIG,

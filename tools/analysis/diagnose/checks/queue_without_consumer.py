@@ -16,7 +16,6 @@ from interlock.core.text.linear_regex import Match, compile_linear
 from interlock.tools.analysis.diagnose.check import Check
 from interlock.tools.analysis.diagnose.findings.log_findings import group_matching_log_lines
 from interlock.tools.analysis.diagnose.findings.object_findings import (
-    build_brief_from_facts,
     build_object_finding,
 )
 from interlock.tools.analysis.diagnose.findings.workload_state import is_recent
@@ -70,6 +69,4 @@ def find_queues_without_consumers(context: DiagnosisContext) -> Iterator[Finding
         )
 
 
-CHECK = Check(
-    find_queues_without_consumers, build_brief_from_facts, symptom=Symptom.STALLED, remedy=RemedyKind.SCALE
-)
+CHECK = Check(find_queues_without_consumers, symptom=Symptom.STALLED, remedy=RemedyKind.SCALE)

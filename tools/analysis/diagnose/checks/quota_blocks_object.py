@@ -21,7 +21,6 @@ from interlock.tools.analysis.diagnose.check import Check
 from interlock.tools.analysis.diagnose.checks import address_wrong, dns_failure, missing_reference
 from interlock.tools.analysis.diagnose.findings.event_state import is_event_resolved
 from interlock.tools.analysis.diagnose.findings.object_findings import (
-    build_brief_from_facts,
     build_object_finding,
 )
 from interlock.tools.analysis.diagnose.findings.workload_state import has_all_pods_ready
@@ -94,7 +93,6 @@ def _describe_exhausted_quota_resource(quota: KubeObject, resources: tuple[str, 
 
 CHECK = Check(
     find_objects_blocked_by_quota,
-    build_brief_from_facts,
     explains=frozenset({"address_wrong", "dns_failure", "missing_reference", "pending_volume"}),
     symptom=Symptom.NOT_CREATED,
     remedy=RemedyKind.ADD_CAPACITY,

@@ -19,7 +19,6 @@ from interlock.tools.analysis.diagnose.findings.log_findings import (
     build_log_finding,
     group_matching_log_lines,
 )
-from interlock.tools.analysis.diagnose.findings.object_findings import build_brief_from_facts
 from interlock.tools.analysis.diagnose.findings.phrases import quote_excerpt
 from interlock.tools.analysis.diagnose.findings.workload_state import RECENT_WINDOW, is_recent
 from interlock.tools.analysis.diagnose.inputs.context import DiagnosisContext
@@ -102,7 +101,6 @@ def _has_replication_resumed(context: DiagnosisContext, group: LogLineGroup) -> 
 
 CHECK = Check(
     find_broken_database_replicas,
-    build_brief_from_facts,
     pattern=PATTERN,
     symptom=Symptom.STALE_DATA,
     remedy=RemedyKind.FIX_DATA,

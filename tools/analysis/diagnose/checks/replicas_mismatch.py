@@ -42,14 +42,9 @@ def find_workloads_missing_ready_replicas(context: DiagnosisContext) -> Iterator
             )  # fmt: skip
 
 
-def build_replicas_mismatch_brief(finding: Finding) -> Brief:
-    """Return the summary and next step for a workload with too few Ready pods."""
-    return Brief("has fewer Ready pods than it wants", "read the events of its pods")
-
-
 CHECK = Check(
     find_workloads_missing_ready_replicas,
-    build_replicas_mismatch_brief,
+    Brief("has fewer Ready pods than it wants", "read the events of its pods"),
     symptom=Symptom.NOT_READY,
     remedy=RemedyKind.INVESTIGATE,
 )

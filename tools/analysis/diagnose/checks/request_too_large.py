@@ -19,7 +19,6 @@ from interlock.core.clusters.rules.placement import is_node_selected
 from interlock.core.clusters.rules.pod_resources import list_pod_amounts, sum_pod_amount
 from interlock.tools.analysis.diagnose.check import Check
 from interlock.tools.analysis.diagnose.findings.object_findings import (
-    build_brief_from_facts,
     build_object_finding,
 )
 from interlock.tools.analysis.diagnose.findings.scheduling import list_unschedulable_pods
@@ -60,7 +59,6 @@ def _read_allocatable_quantity(node: KubeObject, resource: str) -> Decimal | Non
 
 CHECK = Check(
     find_pods_larger_than_any_node,
-    build_brief_from_facts,
     explains=frozenset({"pending_resources"}),
     symptom=Symptom.UNSCHEDULABLE,
     remedy=RemedyKind.SET_RESOURCES,

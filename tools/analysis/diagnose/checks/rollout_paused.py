@@ -15,7 +15,6 @@ from collections.abc import Iterator
 from interlock.core.clusters.objects import build_ref
 from interlock.tools.analysis.diagnose.check import Check
 from interlock.tools.analysis.diagnose.findings.object_findings import (
-    build_brief_from_facts,
     build_object_finding,
 )
 from interlock.tools.analysis.diagnose.inputs.context import DiagnosisContext
@@ -49,7 +48,6 @@ def find_paused_rollouts(context: DiagnosisContext) -> Iterator[Finding]:
 
 CHECK = Check(
     find_paused_rollouts,
-    build_brief_from_facts,
     explains=frozenset({"rollout_stuck"}),
     symptom=Symptom.ROLLOUT_STUCK,
     remedy=RemedyKind.RESUME,

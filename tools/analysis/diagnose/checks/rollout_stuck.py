@@ -132,14 +132,9 @@ def _build_stuck_rollout_finding(
     )  # fmt: skip
 
 
-def build_stuck_rollout_brief(finding: Finding) -> Brief:
-    """Return the summary and next step for a stuck rollout."""
-    return Brief("has a rollout that does not progress", "read the events of its new pods")
-
-
 CHECK = Check(
     find_stuck_rollouts,
-    build_stuck_rollout_brief,
+    Brief("has a rollout that does not progress", "read the events of its new pods"),
     symptom=Symptom.ROLLOUT_STUCK,
     remedy=RemedyKind.INVESTIGATE,
 )

@@ -45,14 +45,9 @@ def find_run_as_non_root_violations(context: DiagnosisContext) -> Iterator[Findi
         )
 
 
-def build_runs_as_root_brief(finding: Finding) -> Brief:
-    """Return the summary and next step for a container that violates `runAsNonRoot`."""
-    return Brief(finding.facts["does"], "set runAsUser to a number above 0 in the pod template")
-
-
 CHECK = Check(
     find_run_as_non_root_violations,
-    build_runs_as_root_brief,
+    Brief("{does}", "set runAsUser to a number above 0 in the pod template"),
     explains=frozenset({"container_cannot_start", "pods_not_ready", "replicas_mismatch"}),
     symptom=Symptom.CANNOT_START,
     remedy=RemedyKind.FIX_CONFIG,

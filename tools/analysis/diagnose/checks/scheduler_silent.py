@@ -16,7 +16,6 @@ from datetime import timedelta
 
 from interlock.tools.analysis.diagnose.check import Check
 from interlock.tools.analysis.diagnose.findings.object_findings import (
-    build_brief_from_facts,
     build_object_finding,
 )
 from interlock.tools.analysis.diagnose.inputs.context import DiagnosisContext
@@ -94,7 +93,6 @@ def _has_newer_pod_been_scheduled(context: DiagnosisContext, pod: Pod) -> bool:
 
 CHECK = Check(
     find_pods_ignored_by_scheduler,
-    build_brief_from_facts,
     explains=frozenset({"pods_not_ready", "replicas_mismatch", "rollout_stuck", "service_without_endpoints"}),
     symptom=Symptom.UNSCHEDULABLE,
     remedy=RemedyKind.REPAIR_DEPENDENCY,

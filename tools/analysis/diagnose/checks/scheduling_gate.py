@@ -15,7 +15,6 @@ from datetime import timedelta
 
 from interlock.tools.analysis.diagnose.check import Check
 from interlock.tools.analysis.diagnose.findings.object_findings import (
-    build_brief_from_facts,
     build_object_finding,
 )
 from interlock.tools.analysis.diagnose.inputs.context import DiagnosisContext
@@ -49,7 +48,6 @@ def find_scheduling_gated_pods(context: DiagnosisContext) -> Iterator[Finding]:
 
 CHECK = Check(
     find_scheduling_gated_pods,
-    build_brief_from_facts,
     explains=frozenset({"pods_not_ready", "replicas_mismatch"}),
     symptom=Symptom.UNSCHEDULABLE,
     remedy=RemedyKind.INVESTIGATE,

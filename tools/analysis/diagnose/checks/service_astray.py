@@ -17,7 +17,6 @@ from interlock.core.clusters.objects import ObjectRef
 from interlock.core.text.linear_regex import compile_linear
 from interlock.tools.analysis.diagnose.check import Check
 from interlock.tools.analysis.diagnose.findings.object_findings import (
-    build_brief_from_facts,
     build_object_finding,
 )
 from interlock.tools.analysis.diagnose.inputs.context import DiagnosisContext
@@ -77,7 +76,6 @@ def _is_workload_behind_any_service(context: DiagnosisContext, workload: ObjectR
 
 CHECK = Check(
     find_services_selecting_wrong_workload,
-    build_brief_from_facts,
     symptom=Symptom.ROUTING,
     remedy=RemedyKind.FIX_CONFIG,
 )

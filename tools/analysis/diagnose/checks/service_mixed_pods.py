@@ -19,7 +19,6 @@ from interlock.core.formats.image_names import split_image_name
 from interlock.core.text.linear_regex import compile_linear
 from interlock.tools.analysis.diagnose.check import Check
 from interlock.tools.analysis.diagnose.findings.object_findings import (
-    build_brief_from_facts,
     build_object_finding,
 )
 from interlock.tools.analysis.diagnose.inputs.context import DiagnosisContext
@@ -236,7 +235,6 @@ def _build_mixed_pods_finding(
 
 CHECK = Check(
     find_services_selecting_unintended_pods,
-    build_brief_from_facts,
     symptom=Symptom.ROUTING,
     remedy=RemedyKind.FIX_CONFIG,
 )

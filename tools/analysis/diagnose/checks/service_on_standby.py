@@ -23,7 +23,6 @@ from interlock.tools.analysis.diagnose.findings.log_findings import (
     group_matching_log_lines,
 )
 from interlock.tools.analysis.diagnose.findings.object_findings import (
-    build_brief_from_facts,
     build_object_finding,
 )
 from interlock.tools.analysis.diagnose.findings.timeline_entries import build_first_log_timeline_entry
@@ -150,7 +149,6 @@ def explain_writes_through_standby_service(context: DiagnosisContext, cause: Fin
 
 CHECK = Check(
     find_services_pinned_to_standby,
-    build_brief_from_facts,
     symptom=Symptom.ROUTING,
     remedy=RemedyKind.FIX_CONFIG,
 )

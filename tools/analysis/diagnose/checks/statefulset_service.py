@@ -17,7 +17,6 @@ from interlock.core.clusters.objects import build_ref
 from interlock.tools.analysis.diagnose.check import Check
 from interlock.tools.analysis.diagnose.checks.dns_failure import PATTERN
 from interlock.tools.analysis.diagnose.findings.object_findings import (
-    build_brief_from_facts,
     build_object_finding,
 )
 from interlock.tools.analysis.diagnose.inputs.context import DiagnosisContext
@@ -44,7 +43,6 @@ def find_statefulsets_without_service(context: DiagnosisContext) -> Iterator[Fin
 
 CHECK = Check(
     find_statefulsets_without_service,
-    build_brief_from_facts,
     explains=frozenset({"dns_failure", "application_errors"}),
     symptom=Symptom.ROUTING,
     remedy=RemedyKind.CREATE_OBJECT,

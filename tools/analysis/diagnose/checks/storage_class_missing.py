@@ -16,7 +16,6 @@ from collections.abc import Iterator
 from interlock.core.clusters.objects import KubeObject, build_ref
 from interlock.tools.analysis.diagnose.check import Check
 from interlock.tools.analysis.diagnose.findings.object_findings import (
-    build_brief_from_facts,
     build_object_finding,
 )
 from interlock.tools.analysis.diagnose.inputs.context import DiagnosisContext
@@ -69,7 +68,6 @@ def _build_missing_storage_class_finding(
 
 CHECK = Check(
     find_claims_without_storage_class,
-    build_brief_from_facts,
     explains=frozenset({"pending_volume"}),
     symptom=Symptom.VOLUME,
     remedy=RemedyKind.FIX_CONFIG,

@@ -19,7 +19,6 @@ from interlock.core.clusters.objects import ObjectRef
 from interlock.core.formats.image_names import shorten_image_name
 from interlock.tools.analysis.diagnose.check import Check
 from interlock.tools.analysis.diagnose.findings.object_findings import (
-    build_brief_from_facts,
     build_object_finding,
 )
 from interlock.tools.analysis.diagnose.findings.workload_state import (
@@ -100,7 +99,6 @@ def _has_healthy_and_failing_images(context: DiagnosisContext, pods_per_image: C
 
 CHECK = Check(
     find_moved_image_tags,
-    build_brief_from_facts,
     explains=frozenset({"application_errors", "crash_loop", "probe_failing"}),
     symptom=Symptom.MISCONFIGURED,
     remedy=RemedyKind.RESTART,

@@ -18,7 +18,6 @@ from interlock.core.text.linear_regex import compile_linear
 from interlock.tools.analysis.diagnose.check import Check
 from interlock.tools.analysis.diagnose.findings.log_findings import group_matching_log_lines
 from interlock.tools.analysis.diagnose.findings.object_findings import (
-    build_brief_from_facts,
     build_object_finding,
 )
 from interlock.tools.analysis.diagnose.findings.workload_state import is_recent
@@ -120,7 +119,6 @@ def _select_body_size_annotation(context: DiagnosisContext, ingress: KubeObject)
 
 CHECK = Check(
     find_rejected_large_uploads,
-    build_brief_from_facts,
     explains=frozenset({"message_too_large"}),
     symptom=Symptom.REQUEST_ERRORS,
     remedy=RemedyKind.FIX_CONFIG,

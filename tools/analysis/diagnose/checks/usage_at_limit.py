@@ -49,15 +49,9 @@ def find_firing_usage_monitors(context: DiagnosisContext) -> Iterator[Finding]:
             )  # fmt: skip
 
 
-def build_resource_limit_brief(finding: Finding) -> Brief:
-    """Return the summary, which names the exhausted resource, and the next step."""
-    resource = finding.facts["resource"]
-    return Brief(f"uses all the {resource} it may", f"raise the {resource} limit or reduce the load")
-
-
 CHECK = Check(
     find_firing_usage_monitors,
-    build_resource_limit_brief,
+    Brief("uses all the {resource} it may", "raise the {resource} limit or reduce the load"),
     symptom=Symptom.SATURATED,
     remedy=RemedyKind.SET_RESOURCES,
 )

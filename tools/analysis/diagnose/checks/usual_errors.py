@@ -59,14 +59,9 @@ def format_usual_error_rate(history: LogHistory, message_group: MessageGroup) ->
     return f"logs {quote_excerpt(extract_bare_message(message_group.last_line.text), 130)}{ALL_THE_TIME_PHRASE}{hourly_rate:.0f} times an hour for {format_duration(history.span)}"
 
 
-def build_usual_errors_brief(finding: Finding) -> Brief:
-    """Return a placeholder summary. This check never yields a finding."""
-    return Brief("logs errors that are no news")
-
-
 CHECK = Check(
     yield_no_findings,
-    build_usual_errors_brief,
+    Brief("logs errors that are no news"),
     symptom=Symptom.NONE,
     remedy=RemedyKind.INVESTIGATE,
 )

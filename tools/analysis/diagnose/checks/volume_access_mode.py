@@ -17,7 +17,6 @@ from interlock.core.clusters.quantities import parse_quantity
 from interlock.core.clusters.selectors import matches_label_selector
 from interlock.tools.analysis.diagnose.check import Check
 from interlock.tools.analysis.diagnose.findings.object_findings import (
-    build_brief_from_facts,
     build_object_finding,
 )
 from interlock.tools.analysis.diagnose.inputs.context import DiagnosisContext
@@ -140,7 +139,6 @@ def _describe_volume_claim_mismatch(claim: KubeObject, volume: KubeObject) -> st
 
 CHECK = Check(
     find_unbindable_volume_claims,
-    build_brief_from_facts,
     explains=frozenset({"pending_volume"}),
     symptom=Symptom.VOLUME,
     remedy=RemedyKind.FIX_CONFIG,

@@ -40,14 +40,9 @@ def find_multi_attach_errors(context: DiagnosisContext) -> Iterator[Finding]:
         )  # fmt: skip
 
 
-def build_multi_attach_brief(finding: Finding) -> Brief:
-    """Return the summary, which names the blocked volume, and the next step."""
-    return Brief(finding.facts["does"], "let the pod that holds it end first, and use the strategy Recreate")
-
-
 CHECK = Check(
     find_multi_attach_errors,
-    build_multi_attach_brief,
+    Brief("{does}", "let the pod that holds it end first, and use the strategy Recreate"),
     explains=frozenset({"pending_volume", "pods_not_ready"}),
     symptom=Symptom.VOLUME,
     remedy=RemedyKind.DELETE_POD,

@@ -32,14 +32,9 @@ def find_readonly_filesystem_errors(context: DiagnosisContext) -> Iterator[Findi
         yield build_log_finding(context, "volume_readonly", "configuration_error", group, headline, PATTERN)
 
 
-def build_readonly_filesystem_brief(finding: Finding) -> Brief:
-    """Return the summary and next step for a workload that cannot write to its file system."""
-    return Brief("cannot write: its file system is read-only", "mount a volume that it may write to")
-
-
 CHECK = Check(
     find_readonly_filesystem_errors,
-    build_readonly_filesystem_brief,
+    Brief("cannot write: its file system is read-only", "mount a volume that it may write to"),
     symptom=Symptom.VOLUME,
     remedy=RemedyKind.FIX_CONFIG,
     traits=Trait.LOGGED,

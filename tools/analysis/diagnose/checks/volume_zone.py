@@ -18,7 +18,6 @@ from interlock.core.clusters.pod_template import list_claim_names
 from interlock.core.clusters.rules.placement import NodeTerms, list_pod_node_terms, list_volume_node_terms
 from interlock.tools.analysis.diagnose.check import Check
 from interlock.tools.analysis.diagnose.findings.object_findings import (
-    build_brief_from_facts,
     build_object_finding,
 )
 from interlock.tools.analysis.diagnose.findings.scheduling import list_unschedulable_pods
@@ -118,7 +117,6 @@ def _read_zone_labels(kube_object: KubeObject) -> list[str]:
 
 CHECK = Check(
     find_volume_zone_conflicts,
-    build_brief_from_facts,
     explains=frozenset({"pending_placement", "pending_volume", "node_label"}),
     symptom=Symptom.UNSCHEDULABLE,
     remedy=RemedyKind.ADD_CAPACITY,

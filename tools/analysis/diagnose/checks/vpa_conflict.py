@@ -17,7 +17,6 @@ from interlock.core.clusters.objects import ObjectRef, build_ref, get_scale_targ
 from interlock.tools.analysis.diagnose.check import Check
 from interlock.tools.analysis.diagnose.checks.hpa_requests import list_utilization_target_resources
 from interlock.tools.analysis.diagnose.findings.object_findings import (
-    build_brief_from_facts,
     build_object_finding,
 )
 from interlock.tools.analysis.diagnose.inputs.context import DiagnosisContext
@@ -56,6 +55,4 @@ def find_vpa_hpa_conflicts(context: DiagnosisContext) -> Iterator[Finding]:
                 )
 
 
-CHECK = Check(
-    find_vpa_hpa_conflicts, build_brief_from_facts, symptom=Symptom.AUTOSCALING, remedy=RemedyKind.FIX_CONFIG
-)
+CHECK = Check(find_vpa_hpa_conflicts, symptom=Symptom.AUTOSCALING, remedy=RemedyKind.FIX_CONFIG)

@@ -46,14 +46,9 @@ def find_unavailable_webhook_services(context: DiagnosisContext) -> Iterator[Fin
         )  # fmt: skip
 
 
-def build_webhook_service_brief(finding: Finding) -> Brief:
-    """Return the summary, which names the webhook's Service, and the next step."""
-    return Brief(finding.facts["does"], f"restore Service {finding.facts['called']} and its pods")
-
-
 CHECK = Check(
     find_unavailable_webhook_services,
-    build_webhook_service_brief,
+    Brief("{does}", "restore Service {called} and its pods"),
     explains=frozenset({"admission_denied", "replicas_mismatch", "rollout_stuck"}),
     symptom=Symptom.NOT_CREATED,
     remedy=RemedyKind.REPAIR_DEPENDENCY,

@@ -11,7 +11,6 @@ from interlock.tools.analysis.diagnose.findings.log_findings import (
     build_log_finding,
     group_matching_log_lines,
 )
-from interlock.tools.analysis.diagnose.findings.object_findings import build_brief_from_facts
 from interlock.tools.analysis.diagnose.findings.phrases import quote_excerpt
 from interlock.tools.analysis.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.analysis.diagnose.log_lines import WorkloadLogLine
@@ -56,7 +55,6 @@ def build_log_pattern_check(
 
     return Check(
         find_log_pattern_matches,
-        build_brief_from_facts,
         pattern=pattern,
         symptom=symptom,
         remedy=remedy,

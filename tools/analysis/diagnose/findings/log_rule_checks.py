@@ -7,7 +7,6 @@ from dataclasses import replace
 
 from interlock.tools.analysis.diagnose.check import Check, Trait
 from interlock.tools.analysis.diagnose.findings.log_check import build_log_pattern_check
-from interlock.tools.analysis.diagnose.findings.object_findings import build_brief_from_facts
 from interlock.tools.analysis.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.analysis.diagnose.log_rules import TEAM_CHECK_ID, LogRule
 from interlock.tools.analysis.diagnose.model import Finding
@@ -31,13 +30,12 @@ def _apply_team_log_rules(context: DiagnosisContext) -> Iterator[Finding]:
     for name, rule in context.team_rules.items():
         check = build_log_rule_check(TEAM_CHECK_ID, rule)
         for finding in check.find(context):
-            brief = replace(check.brief(finding), symptom=rule.symptom, remedy=rule.remedy)
+            brief = replace(check.build_brief(finding), symptom=rule.symptom, remedy=rule.remedy)
             yield replace(finding, brief=brief).with_facts(key=name)
 
 
 TEAM_CHECK = Check(
     _apply_team_log_rules,
-    build_brief_from_facts,
     symptom=Symptom.LOG_ERROR,
     remedy=RemedyKind.INVESTIGATE,
     traits=Trait.LOGGED,

@@ -10,7 +10,6 @@ from interlock.core.formats.json_view import JsonView
 from interlock.tools.analysis.diagnose.check import Check
 from interlock.tools.analysis.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.analysis.diagnose.model import (
-    Brief,
     Category,
     ChainPart,
     Finding,
@@ -46,11 +45,6 @@ def build_object_finding(
         facts={"key": key, "what": problem, "next": next_step, "note_only": "yes" if part == "context" else "",
                "own": "" if subject.kind in ("Pod", "ReplicaSet") else "yes"},
     )  # fmt: skip
-
-
-def build_brief_from_facts(finding: Finding) -> Brief:
-    """Return the summary and next step that are stored in the finding's facts `what` and `next`."""
-    return Brief(finding.facts["what"], finding.facts["next"])
 
 
 def find_workload_by_similar_name(context: DiagnosisContext, namespace: str, *names: str) -> ObjectRef | None:
@@ -105,6 +99,4 @@ def build_container_note_check(
                     check_id, ref, text, next_step, key=name, severity="info", part="context"
                 )
 
-    return Check(
-        find_affected_containers, build_brief_from_facts, symptom=Symptom.MISCONFIGURED, remedy=remedy
-    )
+    return Check(find_affected_containers, symptom=Symptom.MISCONFIGURED, remedy=remedy)

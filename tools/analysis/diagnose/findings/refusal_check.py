@@ -16,7 +16,6 @@ from interlock.tools.analysis.diagnose.findings.log_findings import (
     build_log_finding,
     group_matching_log_lines,
 )
-from interlock.tools.analysis.diagnose.findings.object_findings import build_brief_from_facts
 from interlock.tools.analysis.diagnose.findings.phrases import quote_excerpt
 from interlock.tools.analysis.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.analysis.diagnose.inputs.hosts import HOST_REGEX
@@ -143,7 +142,6 @@ def build_provider_refusal_check(
 
     return Check(
         find_provider_refusals,
-        build_brief_from_facts,
         pattern=refusal,
         symptom=Symptom.REFUSED,
         remedy=remedy,

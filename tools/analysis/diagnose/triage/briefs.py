@@ -15,7 +15,7 @@ _MAX_ONSET_LEAD = timedelta(days=1)
 
 def get_finding_brief(finding: Finding) -> Brief:
     """Return the finding's short summary and next step: its own, or else those that its check builds."""
-    return finding.brief or get_check_by_id(finding.check).brief(finding)
+    return finding.brief or get_check_by_id(finding.check).build_brief(finding)
 
 
 def get_finding_symptom(finding: Finding) -> Symptom:
