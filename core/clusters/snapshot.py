@@ -18,6 +18,7 @@ from interlock.core.clusters.objects import KubeObject
 from interlock.core.clusters.reader import ClusterReads, Listing, ListOptions, Selectors, TableOptions
 from interlock.core.clusters.tables import Table
 from interlock.core.errors import Forbidden, InterlockError, NotServed
+from interlock.core.formats.mappings import group_items
 
 _Answer = TypeVar("_Answer")
 _ListKey = tuple[str, str | None, str, str]
@@ -33,10 +34,7 @@ class _IndexedListing:
 
     @cached_property
     def objects_by_namespace(self) -> dict[str, list[KubeObject]]:
-        index: dict[str, list[KubeObject]] = {}
-        for kube_object in self.listing.objects:
-            index.setdefault(kube_object.namespace, []).append(kube_object)
-        return index
+        return group_items(self.listing.objects, lambda kube_object: kube_object.namespace)
 
 
 class SnapshotReader:

@@ -6,6 +6,8 @@ import re
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
 
+from interlock.core.formats.mappings import group_items
+
 _NAME_PLACEHOLDER = "<name>"
 _MIN_ALIKE_UNITS = 3
 _MIN_SAVED_LINES = 3
@@ -31,9 +33,7 @@ class EffectGroup:
 
 def merge_effect_groups(groups: Iterable[EffectGroup]) -> list[EffectGroup]:
     """Merge groups that each have one unit and one environment. Every line and every place stays."""
-    groups_by_unit: dict[tuple[tuple[str, ...], str], list[EffectGroup]] = {}
-    for group in groups:
-        groups_by_unit.setdefault((group.units, group.deployer), []).append(group)
+    groups_by_unit = group_items(groups, lambda group: (group.units, group.deployer))
     unit_groups = [
         group
         for own_groups in groups_by_unit.values()

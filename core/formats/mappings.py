@@ -1,12 +1,23 @@
-"""Builds JSON values from others. The fast start of the MCP server uses it, so it must not load pydantic."""
+"""Builds mappings and JSON values. The fast start of the MCP server uses it, so it must not load pydantic."""
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping, Sequence
-from typing import TYPE_CHECKING
+from collections.abc import Callable, Iterable, Mapping, Sequence
+from typing import TYPE_CHECKING, TypeVar
 
 if TYPE_CHECKING:
     from pydantic import JsonValue
+
+T = TypeVar("T")
+KeyT = TypeVar("KeyT")
+
+
+def group_items(items: Iterable[T], get_key: Callable[[T], KeyT]) -> dict[KeyT, list[T]]:
+    """Group items by a key, in the order in which they come."""
+    groups: dict[KeyT, list[T]] = {}
+    for item in items:
+        groups.setdefault(get_key(item), []).append(item)
+    return groups
 
 
 def merge_mappings(base: Mapping[str, JsonValue], override: Mapping[str, JsonValue]) -> dict[str, JsonValue]:

@@ -14,6 +14,7 @@ from interlock.core.clusters.history_records import RESOURCE_BY_VERSIONED_KIND
 from interlock.core.clusters.objects import ObjectRef
 from interlock.core.clusters.reader import ClusterReads
 from interlock.core.errors import Forbidden
+from interlock.core.formats.mappings import group_items
 from interlock.core.history.versions import ObjectVersion
 from interlock.core.text.wording import format_name_list
 from interlock.tools.analysis.changes.edits import build_change, join_field_descriptions
@@ -28,9 +29,7 @@ _AUTOSCALER_MANAGER_PREFIX = "kube-"
 
 def merge_recorded_changes(live_changes: Sequence[Change], versions: Iterable[ObjectVersion]) -> list[Change]:
     """Return the changes that the cluster shows together with those of the history, each change once."""
-    changes_by_subject: dict[ObjectRef, list[Change]] = {}
-    for change in live_changes:
-        changes_by_subject.setdefault(change.subject, []).append(change)
+    changes_by_subject = group_items(live_changes, lambda change: change.subject)
     recorded_changes: list[Change] = []
     for version in versions:
         if version.change == "baseline":

@@ -18,6 +18,7 @@ from interlock.core.clusters.objects import KubeObject, ObjectRef
 from interlock.core.clusters.reader import ClusterReads
 from interlock.core.errors import InterlockError
 from interlock.core.evidence.gaps import report_error_gap
+from interlock.core.formats.mappings import group_items
 from interlock.core.policy import AuthzRequest
 from interlock.tools.analysis.compare.samples import Sample, Stream, build_samples
 from interlock.tools.sources.logs.backend import LogBackend, LogLine, LogPage, LogQuery
@@ -195,9 +196,7 @@ class LogReader:
 
 def mark_start_up_lines(samples: Sequence[Sample], window_start: float) -> None:
     """Mark the lines that a container logs once at its start. They are not part of its normal behaviour."""
-    samples_by_log: dict[str, list[Sample]] = defaultdict(list)
-    for sample in samples:
-        samples_by_log[f"{sample.pod} {sample.record.line.path}"].append(sample)
+    samples_by_log = group_items(samples, lambda sample: f"{sample.pod} {sample.record.line.path}")
     for log_samples in samples_by_log.values():
         first = log_samples[0]
         if first.time - window_start < _START_UP_SECONDS or first.record.line.line_no > 1:

@@ -196,7 +196,7 @@ def list_unchanged_lines(
     for stream in streams:
         samples_by_topic = stream.group_by_topic()
         for sample in _select_telling_start_up_lines(stream):
-            samples_by_topic[sample.topic].append(sample)
+            samples_by_topic.setdefault(sample.topic, []).append(sample)
         groups = [
             (topic, samples)
             for topic, samples in samples_by_topic.items()

@@ -11,6 +11,7 @@ from functools import cached_property
 
 from interlock.core.clusters.objects import ObjectRef
 from interlock.core.content_cache import ContentCache, compute_content_key
+from interlock.core.formats.mappings import group_items
 from interlock.core.processor_turn import take_processor_turn
 from interlock.core.text.wording import truncate_words_with_ellipsis
 from interlock.tools.sources.logs.access_lines import parse_access_log_line
@@ -111,10 +112,7 @@ class Stream:
 
     def group_by_topic(self) -> dict[str, list[Sample]]:
         """Group the regular samples by their topic."""
-        samples_by_topic: dict[str, list[Sample]] = defaultdict(list)
-        for sample in self.regular_samples:
-            samples_by_topic[sample.topic].append(sample)
-        return samples_by_topic
+        return group_items(self.regular_samples, lambda sample: sample.topic)
 
 
 @take_processor_turn()

@@ -10,6 +10,7 @@ from __future__ import annotations
 from collections import defaultdict
 from collections.abc import Callable, Iterable, Sequence
 
+from interlock.core.formats.mappings import group_items
 from interlock.tools.analysis.diagnose.findings.log_findings import list_upstream_services
 from interlock.tools.analysis.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.analysis.diagnose.model import CausalLink, Finding
@@ -24,9 +25,7 @@ def find_causal_links(context: DiagnosisContext, findings: Sequence[Finding]) ->
     unexplained errors for a fault that already says what is wrong. Two findings are linked in one direction
     only. All findings must be in the same state, such as active or recovered.
     """
-    findings_by_check: dict[str, list[Finding]] = defaultdict(list)
-    for finding in findings:
-        findings_by_check[finding.check].append(finding)
+    findings_by_check = group_items(findings, lambda finding: finding.check)
     edges: dict[tuple[object, object], CausalLink] = {}
     for rule in RULES:
         for cause in _select_findings_of_checks(findings_by_check, rule.causes):
@@ -85,23 +84,16 @@ def find_probable_downstream_links(root: Finding, edges: Sequence[CausalLink]) -
     """
     links: dict[int, CausalLink] = {}
     reached_workloads = {root.workload}
-    has_grown = True
-    while has_grown:
-        new_links = [
-            candidate
-            for candidate in edges
-            if candidate.cause.workload in reached_workloads
-            and candidate.effect.workload != candidate.cause.workload
-            and id(candidate) not in links
-        ]
-        new_links = [
-            candidate
-            for candidate in new_links
-            if candidate.is_only_likely or candidate.cause.workload != root.workload
-        ]
+    while new_links := [
+        edge
+        for edge in edges
+        if edge.cause.workload in reached_workloads
+        and edge.effect.workload != edge.cause.workload
+        and id(edge) not in links
+        and (edge.is_only_likely or edge.cause.workload != root.workload)
+    ]:
         links |= {id(edge): edge for edge in new_links}
         reached_workloads |= {edge.effect.workload for edge in new_links}
-        has_grown = bool(new_links)
     return list(links.values())
 
 

@@ -31,6 +31,7 @@ from interlock.tools.analysis.diagnose.model import (
     CausalLink,
     Chain,
     Finding,
+    State,
     Statement,
     build_get_object_call,
 )
@@ -65,18 +66,11 @@ _SEVERITY_RANK = {"critical": 2, "warning": 1, "info": 0}
 
 
 @dataclass(frozen=True)
-class CheckResult:
-    """The findings of one check."""
-
-    check: str
-    findings: tuple[Finding, ...]
-
-
-@dataclass(frozen=True)
 class CheckedDiagnosis:
     """The findings of all checks for one diagnosis context, with their causal links and chains."""
 
-    check_results: tuple[CheckResult, ...]
+    findings: tuple[Finding, ...]
+    passed_check_count: int
     chains: tuple[Chain, ...]
     inactive_findings: tuple[Finding, ...]
     side_findings: tuple[Finding, ...]
@@ -99,31 +93,18 @@ class CheckedDiagnosis:
             if finding.facts.get("noise") and finding.workload not in faulty_workloads
         )
 
-    @property
-    def findings(self) -> tuple[Finding, ...]:
-        """The findings of all checks."""
-        return tuple(finding for check_result in self.check_results for finding in check_result.findings)
-
 
 def run_diagnosis_checks(context: DiagnosisContext) -> CheckedDiagnosis:
     """Run all checks on a collected diagnosis context, and link their findings into cause chains."""
     checks = (*load_all_checks(), load_team_check()) if context.team_rules else load_all_checks()
-    check_results = tuple(
-        CheckResult(
-            registered.id,
-            tuple(
-                _demote_isolated_log_finding(context, demote_if_log_noise(context, finding))
-                for finding in merge_duplicate_findings(context, registered.check.find(context))
-            ),
-        )
+    findings = [
+        _demote_isolated_log_finding(context, demote_if_log_noise(context, finding))
         for registered in iter_until_stopped(checks)
-    )
-    check_results = _drop_already_reported_harm(context, check_results)
-    check_results = _reweigh_last_resort_findings(context, check_results)
-    findings = [finding for check_result in check_results for finding in check_result.findings]
-    active_findings = [
-        finding for finding in findings if finding.state == "active" and finding.part != "context"
+        for finding in merge_duplicate_findings(context, registered.check.find(context))
     ]
+    findings = [finding for finding in findings if not is_harm_already_reported(context, finding, findings)]
+    findings = _reweigh_last_resort_findings(context, findings)
+    active_findings = _select_linkable_findings(findings, "active")
     edges = find_causal_links(context, active_findings)
     chains = _truncate_reported_chains(
         context,
@@ -131,9 +112,7 @@ def run_diagnosis_checks(context: DiagnosisContext) -> CheckedDiagnosis:
             context, active_findings, edges, _build_ranked_cause_chains(context, active_findings, edges)
         ),
     )
-    chained_keys = {
-        finding.key for chain in chains for finding in chain.findings
-    } | _collect_downstream_finding_keys(chains, edges)
+    chained_keys = _collect_downstream_finding_keys(chains, edges)
     side_findings = tuple(
         finding
         for finding in findings
@@ -147,12 +126,10 @@ def run_diagnosis_checks(context: DiagnosisContext) -> CheckedDiagnosis:
         and not finding.is_note
         and is_finding_about_targets(context, finding)
     )
-    recovered_edges = find_causal_links(
-        context,
-        [finding for finding in findings if finding.state == "recovered" and finding.part != "context"],
-    )
+    recovered_edges = find_causal_links(context, _select_linkable_findings(findings, "recovered"))
     return CheckedDiagnosis(
-        check_results,
+        tuple(findings),
+        len(checks) - len({finding.check for finding in findings}),
         chains,
         inactive_findings,
         side_findings,
@@ -162,43 +139,17 @@ def run_diagnosis_checks(context: DiagnosisContext) -> CheckedDiagnosis:
     )
 
 
-def _drop_already_reported_harm(
-    context: DiagnosisContext, check_results: tuple[CheckResult, ...]
-) -> tuple[CheckResult, ...]:
-    findings = [finding for check_result in check_results for finding in check_result.findings]
-
-    def is_needed(finding: Finding) -> bool:
-        return not is_harm_already_reported(context, finding, findings)
-
-    return tuple(
-        replace(check_result, findings=tuple(filter(is_needed, check_result.findings)))
-        for check_result in check_results
-    )
+def _select_linkable_findings(findings: Sequence[Finding], state: State) -> list[Finding]:
+    return [finding for finding in findings if finding.state == state and finding.part != "context"]
 
 
-def _reweigh_last_resort_findings(
-    context: DiagnosisContext, check_results: tuple[CheckResult, ...]
-) -> tuple[CheckResult, ...]:
-    active_findings = [
-        finding
-        for check_result in check_results
-        for finding in check_result.findings
-        if finding.state == "active" and finding.part != "context"
-    ]
+def _reweigh_last_resort_findings(context: DiagnosisContext, findings: list[Finding]) -> list[Finding]:
+    active_findings = _select_linkable_findings(findings, "active")
     regular_findings = [finding for finding in active_findings if not is_last_resort_finding(finding)]
     if len(regular_findings) == len(active_findings):
-        return check_results
+        return findings
     edges = find_causal_links(context, regular_findings)
-    return tuple(
-        replace(
-            check_result,
-            findings=tuple(
-                demote_explained_last_resort(finding, regular_findings, edges)
-                for finding in check_result.findings
-            ),
-        )
-        for check_result in check_results
-    )
+    return [demote_explained_last_resort(finding, regular_findings, edges) for finding in findings]
 
 
 def _find_recovered_upstream_faults(
@@ -334,8 +285,11 @@ def _build_ranked_cause_chains(
             roots[root.key] = root
             goals_by_root.setdefault(root.key, []).append(goal)
     chains = [_build_cause_chain(context, root, goals_by_root[key], edges) for key, root in roots.items()]
-    ranked_chains = sorted(chains, key=lambda chain: _build_chain_sort_key(context, chain), reverse=True)
-    return _select_independent_chains(move_old_noise_last(context, ranked_chains))
+    return _select_independent_chains(move_old_noise_last(context, _rank_chains(context, chains)))
+
+
+def _rank_chains(context: DiagnosisContext, chains: Sequence[Chain]) -> list[Chain]:
+    return sorted(chains, key=lambda chain: _build_chain_sort_key(context, chain), reverse=True)
 
 
 def prefer_dependency_fault_chains(
@@ -401,12 +355,7 @@ def prefer_dependency_fault_chains(
         linked_fault = replace(chain.path[-1], details=(link_statement, *chain.path[-1].details))
         path = (*chain.path[:-1], linked_fault, *effects)
         dependency_chains.append(replace(chain, root=path[0], path=path))
-    ranked_chains = sorted(
-        dependency_chains,
-        key=lambda dependency_chain: _build_chain_sort_key(context, dependency_chain),
-        reverse=True,
-    )
-    return _select_independent_chains(ranked_chains) or chains
+    return _select_independent_chains(_rank_chains(context, dependency_chains)) or chains
 
 
 def _mentions_different_peer(
@@ -548,10 +497,8 @@ def _is_only_surplus_pod_failing(context: DiagnosisContext, root: Finding) -> bo
     workload, pod = context.workloads.get(root.workload), context.pod_by_ref.get(root.subject)
     if workload is None or pod is None or pod.ready:
         return False
-    desired_replicas = workload.get_int("spec", "replicas")
-    return bool(desired_replicas) and (workload.get_int("status", "readyReplicas") or 0) >= (
-        desired_replicas or 0
-    )
+    desired_replicas = workload.get_int("spec", "replicas") or 0
+    return 0 < desired_replicas <= (workload.get_int("status", "readyReplicas") or 0)
 
 
 def _select_independent_chains(ranked_chains: Sequence[Chain]) -> tuple[Chain, ...]:
@@ -616,11 +563,7 @@ def _has_distinct_root_subject(chain: Chain, chains: Sequence[Chain]) -> bool:
     Another container of the same workload counts only if the finding is certain. This way, two findings about
     the same problem of a pod count as one chain.
     """
-    existing_roots: set[tuple[ObjectRef, str]] = {
-        (finding.workload, finding.facts.get("container", ""))
-        for other_chain in chains
-        for finding in other_chain.path[:1]
-    }
+    existing_roots = {(other.root.workload, other.root.facts.get("container", "")) for other in chains}
     root_key = (chain.root.workload, chain.root.facts.get("container", ""))
     return root_key not in existing_roots and (
         chain.root.workload not in {workload for workload, _ in existing_roots}
@@ -631,9 +574,6 @@ def _has_distinct_root_subject(chain: Chain, chains: Sequence[Chain]) -> bool:
 def _collect_downstream_finding_keys(chains: Sequence[Chain], edges: Sequence[CausalLink]) -> set[object]:
     """Return the keys of the chains' findings and of all their effects, whether or not those are reported."""
     reached_keys: set[object] = {finding.key for chain in chains for finding in chain.findings}
-    has_grown = True
-    while has_grown:
-        new_keys = {edge.effect.key for edge in edges if edge.cause.key in reached_keys} - reached_keys
+    while new_keys := {edge.effect.key for edge in edges if edge.cause.key in reached_keys} - reached_keys:
         reached_keys |= new_keys
-        has_grown = bool(new_keys)
     return reached_keys

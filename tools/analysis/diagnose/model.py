@@ -143,10 +143,6 @@ class Finding:
         """
         return replace(self, details=(*self.details[:1], *causes, *self.details[1:]))
 
-    def with_workload(self, workload: ObjectRef) -> Finding:
-        """Return a copy that is about another workload."""
-        return replace(self, workload=workload)
-
     def with_facts(self, **facts: str) -> Finding:
         """Return a copy with the given facts added or replaced."""
         return replace(self, facts={**self.facts, **facts})
@@ -181,10 +177,6 @@ class Chain:
     def findings(self) -> tuple[Finding, ...]:
         """All findings of the chain in order, with the changes first."""
         return (*self.changes, *self.path)
-
-    def with_root(self, root: Finding) -> Chain:
-        """Return a copy with the root finding replaced, also at the start of `path`."""
-        return replace(self, root=root, path=(root, *self.path[1:]))
 
 
 @dataclass(frozen=True)

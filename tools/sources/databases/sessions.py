@@ -8,6 +8,7 @@ from datetime import UTC, datetime, timedelta
 
 from pydantic import BaseModel
 
+from interlock.core.formats.mappings import group_items
 from interlock.core.text.wording import format_count, format_name_list
 from interlock.tools.sources.shared.clients import Client, ClientDirectory
 from interlock.tools.sources.shared.digest import Observation, format_seconds, group_by, limit_observations
@@ -115,9 +116,7 @@ def _list_transitive_waiters(head: Session, waiters_by_blocker: dict[int, list[S
 
 
 def _describe_waiters(waiters: Sequence[Session], clients: ClientDirectory) -> Iterator[Observation]:
-    groups: dict[tuple[str, str], list[Session]] = defaultdict(list)
-    for waiter in waiters:
-        groups[clients.describe_client(waiter.client), waiter.statement].append(waiter)
+    groups = group_items(waiters, lambda waiter: (clients.describe_client(waiter.client), waiter.statement))
     observations = []
     for (label, statement), group in groups.items():
         first = group[0]

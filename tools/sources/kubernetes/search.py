@@ -34,6 +34,7 @@ from interlock.core.clusters.record_redaction import redact_text_groups
 from interlock.core.errors import BadInput, Forbidden, InterlockError, NotServed
 from interlock.core.evidence.gaps import GapReason, report_error_gap, report_gap
 from interlock.core.evidence.model import QueryLocator
+from interlock.core.formats.mappings import group_items
 from interlock.core.redaction import Redactor
 from interlock.tools.sources.kubernetes.eventlines import list_events
 from interlock.tools.sources.kubernetes.lookup import WORKLOAD_RESOURCES, describe_similar_objects
@@ -494,9 +495,7 @@ def _list_words_without_digits(text: str) -> tuple[str, ...]:
 
 def _interleave_by_workload_and_type(texts: Sequence[TextStatement]) -> Iterator[TextStatement]:
     """Interleave the texts by workload and by type, so that some of each remain after a limit is applied."""
-    by_holder: dict[str, dict[str, list[TextStatement]]] = {}
-    for text in texts:
-        by_holder.setdefault(text.workload or text.subject, {}).setdefault(text.category, []).append(text)
+    by_holder = group_items(texts, lambda text: text.category)
     return _interleave_sequences(
         [list(_interleave_sequences(texts_by_type.values())) for texts_by_type in by_holder.values()]
     )

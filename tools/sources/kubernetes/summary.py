@@ -19,6 +19,7 @@ from interlock.core.clusters.rules.placement import format_node_status
 from interlock.core.errors import Forbidden, NotServed
 from interlock.core.evidence.model import QueryLocator
 from interlock.core.formats.json_view import view_json
+from interlock.core.formats.mappings import group_items
 from interlock.tools.sources.kubernetes.columns import list_node_pressure_conditions
 from interlock.tools.sources.kubernetes.eventlines import KubeEvent, list_events
 from interlock.tools.sources.kubernetes.names import (
@@ -261,10 +262,7 @@ def _describe_warning_events(
 
 
 def _group_events_by_reason(events: Sequence[KubeEvent]) -> dict[str, list[KubeEvent]]:
-    events_by_reason: dict[str, list[KubeEvent]] = {}
-    for event in events:
-        events_by_reason.setdefault(event.reason or "-", []).append(event)
-    return events_by_reason
+    return group_items(events, lambda event: event.reason or "-")
 
 
 def _describe_node_health(nodes: tuple[KubeObject, ...] | None, limits: list[str]) -> list[str]:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
 
+from interlock.core.formats.mappings import group_items
 from interlock.tools.sources.platforms.shapes import Run
 from interlock.tools.sources.platforms.unread_notes import UnreadNote
 
@@ -28,9 +29,7 @@ def select_current_run(runs: Sequence[Run]) -> Run:
 
 def select_current_runs(runs: Iterable[Run]) -> tuple[Run, ...]:
     """Return the run that counts for each name, from runs with the newest first."""
-    runs_by_name: dict[str, list[Run]] = {}
-    for run in runs:
-        runs_by_name.setdefault(run.name, []).append(run)
+    runs_by_name = group_items(runs, lambda run: run.name)
     return tuple(map(select_current_run, runs_by_name.values()))
 
 

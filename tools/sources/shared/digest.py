@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
-from collections import defaultdict
 from collections.abc import Callable, Hashable, Iterable, Iterator, Sequence
 from dataclasses import dataclass
 from typing import TypeVar
 
 from pydantic import BaseModel, Field
 
+from interlock.core.formats.mappings import group_items
 from interlock.tools.typed_tool import ToolData
 
 T = TypeVar("T")
@@ -81,9 +81,7 @@ def limit_observations(observations: Sequence[Observation], limit: int, noun: st
 
 def group_by(records: Iterable[T], get_key: Callable[[T], KeyT]) -> dict[KeyT, list[T]]:
     """Group records by a key, the largest group first."""
-    groups: dict[KeyT, list[T]] = defaultdict(list)
-    for record in records:
-        groups[get_key(record)].append(record)
+    groups = group_items(records, get_key)
     return dict(sorted(groups.items(), key=lambda group: -len(group[1])))
 
 

@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
-from collections import defaultdict
 from collections.abc import Mapping
 
+from interlock.core.formats.mappings import group_items
 from interlock.tools.sources.traces.span import Span
 
 _TOLERANCE_MICROSECONDS = 2_000
@@ -13,9 +13,7 @@ _TOLERANCE_MICROSECONDS = 2_000
 
 def compute_clock_shifts(spans: Mapping[str, Span]) -> dict[str, int]:
     """Return, by span id, the microseconds to add so that each synchronous call lies within its caller."""
-    children_by_parent: dict[str, list[Span]] = defaultdict(list)
-    for span in spans.values():
-        children_by_parent[span.parent_id].append(span)
+    children_by_parent = group_items(spans.values(), lambda span: span.parent_id)
     shifts: dict[str, int] = {}
     pending_spans = [span for span in spans.values() if span.parent_id not in spans]
     while pending_spans:

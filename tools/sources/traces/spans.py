@@ -9,13 +9,13 @@ attributes only flags and small numbers. The redactor then sees what is left, as
 from __future__ import annotations
 
 import re
-from collections import defaultdict
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field, replace
 from functools import lru_cache
 
 from pydantic import JsonValue
 
+from interlock.core.formats.mappings import group_items
 from interlock.core.text.wording import truncate_words_with_ellipsis
 from interlock.tools.sources.shared.sql_text import strip_sql_values
 from interlock.tools.sources.traces import gen_ai
@@ -57,9 +57,7 @@ class Trace:
                 span, start=span.start + shift, end=span.end + shift, clock_shift=span.clock_shift + shift
             )
         self.spans = {span.id: span for span in sorted(spans_by_id.values(), key=lambda span: span.start)}
-        self._children: dict[str, list[Span]] = defaultdict(list)
-        for span in self.spans.values():
-            self._children[span.parent_id].append(span)
+        self._children = group_items(self.spans.values(), lambda span: span.parent_id)
         self.root = max(
             self.spans.values(), key=lambda span: (span.parent_id not in self.spans, span.end - span.start)
         )
@@ -77,9 +75,7 @@ class Trace:
 
 def group_into_traces(spans: Iterable[Span]) -> list[Trace]:
     """Return the traces that the spans belong to."""
-    spans_by_trace: dict[str, list[Span]] = defaultdict(list)
-    for span in spans:
-        spans_by_trace[span.trace_id].append(span)
+    spans_by_trace = group_items(spans, lambda span: span.trace_id)
     return [Trace(trace_spans) for trace_spans in spans_by_trace.values()]
 
 

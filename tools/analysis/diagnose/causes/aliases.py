@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from dataclasses import replace
 from datetime import timedelta
+from functools import partial
 
 from interlock.core.clusters.objects import ObjectRef
 from interlock.core.clusters.pod_template import get_pod_spec
@@ -43,14 +44,8 @@ def explain_by_model_alias_move(case: Case, chain: Chain) -> Chain:
             for config_map in list_referenced_config_objects(context, case.workload, "ConfigMap")
         ),
     )
-    move = next(
-        (
-            candidate_move
-            for candidate_move in find_model_alias_moves(context.platforms, settings)
-            if _has_alias_move_taken_effect(case, candidate_move)
-        ),
-        None,
-    )
+    moves = find_model_alias_moves(context.platforms, settings)
+    move = next(filter(partial(_has_alias_move_taken_effect, case), moves), None)
     if move is None or move.earliest is None:
         return chain
     model_ref = ObjectRef(MODEL_KIND, "", move.name)

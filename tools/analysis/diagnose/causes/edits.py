@@ -68,19 +68,13 @@ def explain_by_changed_secret(case: Case, chain: Chain) -> Chain:
         return chain
     # An image holds no password, so the rollout is not the cause.
     chain = replace(chain, changes=(), cause=None)
+    latest_time = (case.onset + CLOCK_TOLERANCE) if case.onset else None
     edits = (
-        secret_edit
-        for secret_edit in _list_referenced_config_edits(case, case.workload, "Secret")
-        if secret_edit.at and case.context.now - secret_edit.at <= _WEEK
+        edit
+        for edit in _list_referenced_config_edits(case, case.workload, "Secret")
+        if edit.at and case.context.now - _WEEK <= edit.at <= (latest_time or edit.at)
     )
-    edit = next(
-        (
-            secret_edit
-            for secret_edit in edits
-            if secret_edit.at and (case.onset is None or secret_edit.at <= case.onset + CLOCK_TOLERANCE)
-        ),
-        None,
-    )
+    edit = next(edits, None)
     if edit is None:
         return chain
     step = (
@@ -104,19 +98,11 @@ def explain_by_edited_config_key(case: Case, chain: Chain) -> Chain:
     ):
         return chain
     edits = (
-        config_edit
-        for config_edit in _list_referenced_config_edits(case, case.workload, "ConfigMap")
-        if _has_edit_taken_effect(case, case.workload, config_edit)
+        edit
+        for edit in _iter_effective_config_edits(case, case.workload, "ConfigMap")
+        if edit.actor == GIT_ACTOR and any(is_field_named_in_error(field, error) for field in edit.fields)
     )
-    edit = next(
-        (
-            config_edit
-            for config_edit in edits
-            if config_edit.actor == GIT_ACTOR
-            and any(is_field_named_in_error(field, error) for field in config_edit.fields)
-        ),
-        None,
-    )
+    edit = next(edits, None)
     if edit is None:
         return chain
     chain = replace(chain, changes=(), cause=None)
@@ -164,22 +150,19 @@ def _iter_candidate_edits(case: Case, chain: Chain) -> Iterator[tuple[Change, Ed
     if case.symptom in _SYMPTOMS_UNRELATED_TO_SETTINGS:
         return
     yield from (
-        (edit, "reference")
-        for edit in _list_referenced_config_edits(case, case.workload, "ConfigMap")
-        if _has_edit_taken_effect(case, case.workload, edit)
+        (edit, "reference") for edit in _iter_effective_config_edits(case, case.workload, "ConfigMap")
     )
     if case.symptom in (Symptom.CRASH, Symptom.CANNOT_START, Symptom.REFUSED):
         yield from (
-            (edit, "reference")
-            for edit in _list_referenced_config_edits(case, case.workload, "Secret")
-            if _has_edit_taken_effect(case, case.workload, edit)
+            (edit, "reference") for edit in _iter_effective_config_edits(case, case.workload, "Secret")
         )
     for peer in case.list_suspect_peers(root):
-        yield from (
-            (edit, "address")
-            for edit in _list_referenced_config_edits(case, peer, "ConfigMap")
-            if _has_edit_taken_effect(case, peer, edit)
-        )
+        yield from ((edit, "address") for edit in _iter_effective_config_edits(case, peer, "ConfigMap"))
+
+
+def _iter_effective_config_edits(case: Case, workload: ObjectRef, kind: str) -> Iterator[Change]:
+    edits = _list_referenced_config_edits(case, workload, kind)
+    return (edit for edit in edits if _has_edit_taken_effect(case, workload, edit))
 
 
 def _list_referenced_config_edits(case: Case, workload: ObjectRef, kind: str) -> list[Change]:

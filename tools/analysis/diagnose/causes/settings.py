@@ -63,7 +63,9 @@ def explain_by_invalid_setting(case: Case, chain: Chain) -> Chain:
     owner_ref = setting.config_map or case.workload
     step = f"correct {setting.key}, which is {setting.text}"
     return replace(
-        chain.with_root(root),
+        chain,
+        root=root,
+        path=(root, *chain.path[1:]),
         changes=(),
         cause=Cause(certainty="proven", edge="reference", subject=owner_ref),
         statements=(

@@ -20,7 +20,7 @@ from interlock.tools.analysis.diagnose.findings.log_findings import (
     group_matching_log_lines,
 )
 from interlock.tools.analysis.diagnose.inputs.context import DiagnosisContext
-from interlock.tools.analysis.diagnose.model import Brief, Finding, Statement, build_get_object_call
+from interlock.tools.analysis.diagnose.model import Finding, Statement, build_get_object_call
 from interlock.tools.analysis.diagnose.problem import RemedyKind, Symptom
 
 _QUOTE_REGEX = r'\\?"'
@@ -42,6 +42,10 @@ def find_forbidden_api_requests(context: DiagnosisContext) -> Iterator[Finding]:
     ):
         headline = f"The API server refuses {group.subject}: {group.key}"
         finding = build_log_finding(context, "api_forbidden", "configuration_error", group, headline, PATTERN)
+        finding = finding.with_facts(
+            what=f"is refused by the API server: {group.key}",
+            next="give its service account a Role with that right",
+        )
         refusal = PATTERN.search(group.sample.text)
         yield _add_wrong_role_binding(context, finding, refusal) if refusal else finding
 
@@ -66,18 +70,8 @@ def _add_wrong_role_binding(context: DiagnosisContext, finding: Finding, refusal
     )
 
 
-def build_forbidden_request_brief(finding: Finding) -> Brief:
-    if problem := finding.facts.get("what"):
-        return Brief(problem, finding.facts["next"])
-    return Brief(
-        f"is refused by the API server: {finding.facts['key']}",
-        "give its service account a Role with that right",
-    )
-
-
 CHECK = Check(
     find_forbidden_api_requests,
-    build_forbidden_request_brief,
     symptom=Symptom.REFUSED,
     remedy=RemedyKind.GRANT_ACCESS,
     traits=Trait.LOGGED,

@@ -91,24 +91,12 @@ def _iter_canary_traffic_splits(context: DiagnosisContext) -> Iterator[_TrafficS
     ingresses = context.list_optional_objects("ingresses")
     for ingress in ingresses:
         percent = _read_canary_weight_percent(ingress)
-        main_ingresses = (
-            [
-                other_ingress
-                for other_ingress in ingresses
-                if other_ingress.annotations.get(_CANARY_ANNOTATION) != "true"
-            ]
-            if percent
-            else []
-        )
-        for route, canary in _map_routes_to_workloads(context, ingress).items() if main_ingresses else ():
-            main = next(
-                (
-                    ref
-                    for main_ingress in main_ingresses
-                    if (ref := _map_routes_to_workloads(context, main_ingress).get(route))
-                ),
-                None,
-            )
+        if not percent:
+            continue
+        main_ingresses = [other for other in ingresses if other.annotations.get(_CANARY_ANNOTATION) != "true"]
+        for route, canary in _map_routes_to_workloads(context, ingress).items():
+            main_workloads = (_map_routes_to_workloads(context, other).get(route) for other in main_ingresses)
+            main = next(filter(None, main_workloads), None)
             if main and main != canary:
                 yield _TrafficSplit(build_ref(ingress), percent, canary, main)
 

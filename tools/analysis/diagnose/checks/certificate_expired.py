@@ -90,11 +90,7 @@ def find_certificate_errors(context: DiagnosisContext) -> Iterator[Finding]:
             group,
             headline,
             PATTERN,
-            facts={
-                "host": group.key,
-                "said": error_match[0].strip() if error_match else "",
-                "refused": "yes" if refused else "",
-            },
+            facts={"host": group.key, "said": error_text, "refused": "yes" if refused else ""},
         )
         if "expired" in error_text.lower():
             finding = _add_stale_certificate_cause(context, group, finding)
@@ -110,14 +106,8 @@ def _add_stale_certificate_cause(context: DiagnosisContext, group: LogLineGroup,
         resolve_host_to_peer(context, host, port, group.workload.namespace).workloads if host else ()
     )
     holders = (group.workload,) if finding.facts["refused"] else called_workloads
-    stale_certificate = next(
-        (
-            stale_certificate
-            for holder in holders
-            if (stale_certificate := find_stale_mounted_certificate(context, holder))
-        ),
-        None,
-    )
+    stale_certificates = (find_stale_mounted_certificate(context, holder) for holder in holders)
+    stale_certificate = next(filter(None, stale_certificates), None)
     if stale_certificate is None:
         return finding
     pods_label = (

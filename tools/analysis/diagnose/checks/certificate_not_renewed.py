@@ -15,10 +15,10 @@ from collections.abc import Iterator
 from dataclasses import replace
 
 from interlock.core.clusters.objects import ObjectRef, build_ref
-from interlock.core.clusters.pod_template import collect_secret_names
 from interlock.core.text.linear_regex import LineBlocks, Match, compile_linear
 from interlock.tools.analysis.diagnose.check import Check
 from interlock.tools.analysis.diagnose.checks import certificate_expired
+from interlock.tools.analysis.diagnose.findings.changed_secrets import list_used_secret_names
 from interlock.tools.analysis.diagnose.findings.log_findings import (
     build_log_finding,
     group_matching_log_lines,
@@ -113,8 +113,7 @@ def _list_workload_certificates(context: DiagnosisContext, workload: ObjectRef) 
     If no Certificate object names such a Secret, the names come from the annotations of the Secrets. Their
     data is not used.
     """
-    pods = context.list_workload_pods(workload)
-    secret_names = collect_secret_names(pods[0].spec, "environment", "volume") if pods else set()
+    secret_names = list_used_secret_names(context, workload)
     if not secret_names:
         return []
     certificates = context.list_optional_in_namespace("certificates.cert-manager.io", workload.namespace)

@@ -44,10 +44,9 @@ def find_killed_worker_processes(context: DiagnosisContext) -> Iterator[Finding]
     """
     for group in group_matching_log_lines(context, PATTERN, _get_container_name):
         pod = context.pod_by_ref.get(group.subject)
-        memory_limit = (
-            next((container.memory_limit for container in pod.containers if container.name == group.key), "")
-            if pod
-            else ""
+        containers = pod.containers if pod else ()
+        memory_limit = next(
+            (container.memory_limit for container in containers if container.name == group.key), ""
         )
         if (pod and not memory_limit) or any(
             context.search_workload_log(group.workload, _KILLED_BY_MASTER_PATTERN)

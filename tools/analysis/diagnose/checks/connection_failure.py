@@ -29,7 +29,6 @@ from interlock.tools.analysis.diagnose.findings.log_findings import (
     group_matching_log_lines,
 )
 from interlock.tools.analysis.diagnose.findings.phrases import (
-    format_object_refs,
     quote_excerpt,
 )
 from interlock.tools.analysis.diagnose.inputs.context import DiagnosisContext
@@ -165,7 +164,7 @@ def _build_connection_failure_finding(context: DiagnosisContext, group: LogLineG
         "peer": group.key,
         "how": _extract_connection_error(group.sample.text),
         "service": str(peer.service) if peer and peer.service else "",
-        "peers": format_object_refs(peer.workloads) if peer else "",
+        "peers": ", ".join(map(str, peer.workloads)) if peer else "",
     }
     headline = _format_connection_failure_headline(group, peer)
     return build_log_finding(

@@ -66,15 +66,11 @@ def build_start_failure_brief(finding: Finding) -> Brief:
             f"cannot start: its program {program} {reason}",
             "correct the command or the image of the container",
         )
+    problem = f"cannot start its container: {finding.facts['reason']}"
     if finding.facts.get("sandbox"):
         step = "look at the container runtime and the network plugin of its node"
-        return Brief(
-            f"cannot start its container: {finding.facts['reason']}", step, remedy=RemedyKind.REPAIR_NODE
-        )
-    return Brief(
-        f"cannot start its container: {finding.facts['reason']}",
-        "correct the command or the image of the container",
-    )
+        return Brief(problem, step, remedy=RemedyKind.REPAIR_NODE)
+    return Brief(problem, "correct the command or the image of the container")
 
 
 CHECK = Check(

@@ -109,17 +109,10 @@ def _find_crash_loops_in_events(context: DiagnosisContext) -> Iterator[Finding]:
         crash_finding = build_signal_finding(
             context, "crash_loop", _categorize_termination(termination), signal_group, headline, facts=facts
         )
-        termination_statements = (
-            [
-                Statement(
-                    f"{signal_group.subject} terminated{termination.description}",
-                    (termination.evidence_call,),
-                )
-            ]
-            if termination.description
-            else []
-        )
-        yield crash_finding.with_details(*termination_statements)
+        if termination.description:
+            text = f"{signal_group.subject} terminated{termination.description}"
+            crash_finding = crash_finding.with_details(Statement(text, (termination.evidence_call,)))
+        yield crash_finding
 
 
 def _is_crash_looping(pod: Pod, container: Container) -> bool:
@@ -207,7 +200,7 @@ def _build_superseded_pod_finding(context: DiagnosisContext, pod: Pod, container
         headline = f"{pod.ref} is terminating, and enough other pods are Ready"
     return Finding(
         "crash_loop", "healthy", pod.ref, pod.workload, Statement(headline), "expected", "info",
-        since=pod.deletion_time, details=(reason_statement,), facts={**_build_crash_facts(pod, container, None), "current": current_template_hash, "remnant": "yes"},
+        since=pod.deletion_time, details=(reason_statement,), facts={**_build_crash_facts(pod, container, None),  "remnant": "yes"},
     )  # fmt: skip
 
 
@@ -273,10 +266,10 @@ def _build_crash_facts(pod: Pod, container: Container, termination: Termination 
 
 
 def _categorize_termination(termination: Termination | None) -> Category:
-    if termination is None or termination.code is None:
-        return "resource_exhaustion" if termination and termination.is_oom_kill else "unknown"
-    if termination.is_oom_kill:
+    if termination and termination.is_oom_kill:
         return "resource_exhaustion"
+    if termination is None or termination.code is None:
+        return "unknown"
     if termination.code in (0, 126, 127, 128, 143):
         return "configuration_error"
     return "code_defect" if termination.code != 137 else "unknown"

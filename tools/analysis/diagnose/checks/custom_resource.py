@@ -86,9 +86,7 @@ def _build_custom_resource_finding(
         failed_status.get_text("message") or failed_status.get_text("reason"),
     )
     owned_workloads = list_managed_workloads(context, resource)
-    workload = next(
-        (owned_workload for owned_workload in owned_workloads if owned_workload in context.targets), None
-    ) or next(iter(owned_workloads), None)
+    workload = min(owned_workloads, key=lambda owned: owned not in context.targets, default=None)
     problem = f"is not ready: {quote_excerpt(status_message, 160)}" if status_message else "is not ready"
     failed_at = failed_status.get_time("lastTransitionTime") or failed_status.get_time("finishedAt")
     event_statements = []

@@ -130,9 +130,7 @@ def _build_dns_failure_finding(context: DiagnosisContext, group: LogLineGroup) -
         service_namespace = host.split(".")[1] if "." in host else group.workload.namespace
         service_object = context.services.get(target_peer.service) if target_peer.service else None
         if service_object and (external_name := service_object.get_text("spec", "externalName")):
-            failure = failure.with_facts(
-                target=external_name, service=target_peer.service.name if target_peer.service else ""
-            )
+            failure = failure.with_facts(target=external_name, service=service_object.name)
         elif (
             service_object
             and not unready_resolver

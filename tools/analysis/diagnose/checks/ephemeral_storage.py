@@ -29,7 +29,7 @@ from interlock.tools.analysis.diagnose.findings.timeline_entries import (
 )
 from interlock.tools.analysis.diagnose.findings.workload_state import is_recent
 from interlock.tools.analysis.diagnose.inputs.context import DiagnosisContext
-from interlock.tools.analysis.diagnose.model import Brief, Finding, Moment, Statement, build_get_object_call
+from interlock.tools.analysis.diagnose.model import Finding, Moment, Statement, build_get_object_call
 from interlock.tools.analysis.diagnose.problem import RemedyKind, Symptom
 
 _LIMIT_EXCEEDED_PATTERN = compile_linear(
@@ -65,7 +65,7 @@ def find_ephemeral_storage_evictions(context: DiagnosisContext) -> Iterator[Find
             "resource_exhaustion",
             eviction,
             f"{eviction.subject} {problem}",
-            facts={"does": problem},
+            facts={"what": problem, "next": "raise the limit, or let it write less there"},
             state="active"
             if is_recent(context, eviction.primary_signal.last_seen)
             and eviction.primary_signal.channel == "event"
@@ -138,20 +138,14 @@ def _find_node_disk_filling_workloads(context: DiagnosisContext) -> Iterator[Fin
             "resource_exhaustion",
             newest_eviction,
             f"{workload} {problem}",
-            facts={"does": problem, "fix": "let it write less there, or remove what it no longer needs"},
+            facts={"what": problem, "next": "let it write less there, or remove what it no longer needs"},
             state="active" if is_ongoing else None,
         )
         yield _backdate_to_first_eviction(context, latest_finding, evictions)
 
 
-def build_ephemeral_storage_brief(finding: Finding) -> Brief:
-    step = finding.facts.get("fix", "raise the limit, or let it write less there")
-    return Brief(finding.facts["does"], step)
-
-
 CHECK = Check(
     find_ephemeral_storage_evictions,
-    build_ephemeral_storage_brief,
     explains=frozenset({"evicted_pods"}),
     symptom=Symptom.EVICTED,
     remedy=RemedyKind.SET_RESOURCES,

@@ -40,23 +40,14 @@ def _build_failed_job_finding(context: DiagnosisContext, job: KubeObject) -> Fin
     failed_condition = job.get_condition("Failed")
     owner = context.resolve_owning_workload(ref)
     failed_at = failed_condition.get_time("lastTransitionTime") or job.created_at
-    headline = (
-        f"{ref} failed with reason {failed_condition.get_text('reason')}"
-        if failed_condition.get_text("reason")
-        else f"{ref} failed"
-    )
-    details = (
-        [
-            Statement.from_quoted_message(
-                ref, quote_excerpt(failed_condition.get_text("message")), (build_get_object_call(ref),)
-            )
-        ]
-        if failed_condition.get_text("message")
-        else []
-    )
-    category: Category = (
-        "configuration_error" if failed_condition.get_text("reason") == "DeadlineExceeded" else "code_defect"
-    )
+    reason = failed_condition.get_text("reason")
+    headline = f"{ref} failed with reason {reason}" if reason else f"{ref} failed"
+    details = []
+    if message := failed_condition.get_text("message"):
+        details.append(
+            Statement.from_quoted_message(ref, quote_excerpt(message), (build_get_object_call(ref),))
+        )
+    category: Category = "configuration_error" if reason == "DeadlineExceeded" else "code_defect"
     for pod in _list_newest_job_pod(context, ref):
         for container in pod.containers:
             termination = find_last_termination(context, pod, container)
@@ -72,7 +63,7 @@ def _build_failed_job_finding(context: DiagnosisContext, job: KubeObject) -> Fin
     has_recovered = succeeded_at is not None or (failed_at is not None and context.now - failed_at > max_age)
     return Finding("failed_job", category, ref, owner, Statement(headline, (build_get_object_call(ref),)),
                    "recovered" if has_recovered else "active", since=failed_at, until=succeeded_at, details=tuple(details[:3]), severity="warning",
-                   facts={"reason": failed_condition.get_text("reason")}, moments=build_condition_timeline_entry(ref, failed_condition))  # fmt: skip
+                   facts={"reason": reason}, moments=build_condition_timeline_entry(ref, failed_condition))  # fmt: skip
 
 
 def _list_newest_job_pod(context: DiagnosisContext, job: ObjectRef) -> list[Pod]:

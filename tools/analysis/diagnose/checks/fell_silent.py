@@ -105,15 +105,9 @@ def _is_other_workload_still_logging(context: DiagnosisContext, history: LogHist
     """
     silent_since = history.last_line.at or context.now
     for ref, other_history in context.histories.items():
-        times = (
-            [
-                logged_at
-                for logged_at in _list_sorted_log_times(other_history)
-                if logged_at >= other_history.begin
-            ]
-            if ref != history.workload
-            else []
-        )
+        if ref == history.workload:
+            continue
+        times = [at for at in _list_sorted_log_times(other_history) if at >= other_history.begin]
         recent_times = [logged_at for logged_at in times if logged_at > silent_since]
         silent_share = (context.now - silent_since) / other_history.span
         if (

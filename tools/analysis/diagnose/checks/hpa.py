@@ -43,16 +43,11 @@ _MAX_EVENT_AGE = timedelta(minutes=30)
 
 def find_autoscaler_problems(context: DiagnosisContext) -> Iterator[Finding]:
     """Yield findings for autoscalers that are at their maximum or cannot read their metrics."""
-    limited_findings = {
-        finding.subject: finding for finding in (*_find_maxed_autoscalers_in_events(context), *_find_autoscaler_condition_problems(context))
-        if finding.facts["key"] == "limited"
-    }  # fmt: skip
-    yield from limited_findings.values()
-    yield from (
-        finding
-        for finding in _find_autoscaler_condition_problems(context)
-        if finding.facts["key"] != "limited"
-    )
+    findings = (*_find_maxed_autoscalers_in_events(context), *_find_autoscaler_condition_problems(context))
+    yield from {
+        finding.subject: finding for finding in findings if finding.facts["key"] == "limited"
+    }.values()
+    yield from (finding for finding in findings if finding.facts["key"] != "limited")
 
 
 def _find_maxed_autoscalers_in_events(context: DiagnosisContext) -> Iterator[Finding]:

@@ -88,26 +88,13 @@ def _build_image_pull_finding(
     context: DiagnosisContext, pod_ref: ObjectRef, signals: list[Signal]
 ) -> Finding:
     pod = context.pod_by_ref.get(pod_ref)
-    waiting_container = (
-        next(
-            (container for container in pod.containers if _WAITING_REASON_PATTERN.search(container.waiting)),
-            None,
-        )
-        if pod
-        else None
+    containers = pod.containers if pod else ()
+    waiting_container = next(
+        (container for container in containers if _WAITING_REASON_PATTERN.search(container.waiting)), None
     )
-    reason = (
-        waiting_container.waiting
-        if waiting_container
-        else next(
-            (
-                match[1]
-                for signal in signals
-                if (match := _WAITING_REASON_PATTERN.search(signal.reason_and_text))
-            ),
-            "ErrImagePull",
-        )
-    )
+    reason_matches = (_WAITING_REASON_PATTERN.search(signal.reason_and_text) for signal in signals)
+    reported_reason = next((match[1] for match in reason_matches if match), "ErrImagePull")
+    reason = waiting_container.waiting if waiting_container else reported_reason
     image = (waiting_container.image if waiting_container else "") or _extract_image_name(signals)
     # If several images cannot be pulled, use the cause for the image that the finding names.
     cause, category, cause_signal = _classify_pull_failure(

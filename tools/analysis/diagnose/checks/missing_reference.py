@@ -92,13 +92,7 @@ def _flag_previously_working_reference(context: DiagnosisContext, workload: Obje
     change = find_last_rollout(context, workload)
     if change:
         return (
-            ""
-            if any(
-                reference_field in field.path
-                for field in change.fields
-                for reference_field in _REFERENCE_FIELDS
-            )
-            else "yes"
+            "" if any(part in field.path for field in change.fields for part in _REFERENCE_FIELDS) else "yes"
         )
     return "yes" if any(pod.ready for pod in context.list_workload_pods(workload)) else ""
 

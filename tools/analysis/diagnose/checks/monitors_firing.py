@@ -33,17 +33,8 @@ def find_firing_monitors(context: DiagnosisContext) -> Iterator[Finding]:
         )
         if monitor.state == "firing" and not is_unrelated:
             ref = ObjectRef("Monitor", "", monitor.name)
-            workload = next(
-                (
-                    candidate
-                    for candidate in sorted(context.target_workloads)
-                    if monitor.mentions_workload(candidate)
-                ),
-                None,
-            )
-            workload = workload or next(
-                (candidate for candidate in context.workloads if monitor.mentions_workload(candidate)), ref
-            )
+            candidates = (*sorted(context.target_workloads), *context.workloads)
+            workload = next(filter(monitor.mentions_workload, candidates), ref)
             text = f'"{monitor.name}" is in state {monitor.raw_state}'
             if monitor.suppression:
                 text += f" but is {monitor.suppression}"

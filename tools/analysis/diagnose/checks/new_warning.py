@@ -30,7 +30,7 @@ from interlock.tools.analysis.diagnose.findings.usual_errors import is_stray_not
 from interlock.tools.analysis.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.analysis.diagnose.inputs.log_line_group import LogLineGroup
 from interlock.tools.analysis.diagnose.log_lines import WorkloadLogLine
-from interlock.tools.analysis.diagnose.model import Brief, Finding
+from interlock.tools.analysis.diagnose.model import Finding
 from interlock.tools.analysis.diagnose.problem import RemedyKind, Symptom
 
 PATTERN = compile_linear(r"\bWARN(?:ING)?\b|\blevel=warn\w*", ignore_case=True)
@@ -146,14 +146,9 @@ def _is_new_recurring_warning(
     )
 
 
-def build_new_warning_brief(finding: Finding) -> Brief:
-    """Return the summary, which quotes the logged warning, and the next step."""
-    return application_errors.build_application_error_brief(finding)
-
-
 CHECK = Check(
     find_new_log_warnings,
-    build_new_warning_brief,
+    application_errors.build_application_error_brief,
     symptom=Symptom.LOG_ERROR,
     remedy=RemedyKind.INVESTIGATE,
     traits=Trait.LOGGED | Trait.UNSPECIFIC,

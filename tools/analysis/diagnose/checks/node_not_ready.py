@@ -11,7 +11,7 @@ Elsewhere: k8sgpt node.go; Popeye node.go (702).
 from __future__ import annotations
 
 from collections.abc import Iterator
-from datetime import datetime, timedelta
+from datetime import timedelta
 
 from interlock.core.clusters.objects import KubeObject, ObjectRef
 from interlock.core.text.linear_regex import compile_whole_word_pattern
@@ -63,19 +63,15 @@ def find_not_ready_nodes(context: DiagnosisContext) -> Iterator[Finding]:
 def _build_not_ready_node_finding(context: DiagnosisContext, ref: ObjectRef, node: KubeObject) -> Finding:
     ready_condition = node.get_condition("Ready")
     changed_at = ready_condition.get_time("lastTransitionTime")
-    started_at = changed_at or _find_first_not_ready_time(context, ref)
+    started_at = changed_at or next(
+        (event.first_seen for event in _list_not_ready_events(context, ref)), None
+    )
     text = f"{ref} is NotReady: condition Ready is {ready_condition.get_text('status')}"
     if ready_condition.get_text("reason"):
         text += f", reason {ready_condition.get_text('reason')}"
-    details = (
-        [
-            Statement.from_quoted_message(
-                ref, f'"{ready_condition.get_text("message")}"', (build_get_object_call(ref),)
-            )
-        ]
-        if ready_condition.get_text("message")
-        else []
-    )
+    details = []
+    if message := ready_condition.get_text("message"):
+        details.append(Statement.from_quoted_message(ref, f'"{message}"', (build_get_object_call(ref),)))
     if changed_at:
         details.append(
             Statement(
@@ -99,23 +95,13 @@ def _build_recovered_node_finding(ref: ObjectRef, node: KubeObject, event: Event
 
 
 def _find_recent_not_ready_event(context: DiagnosisContext, node_ref: ObjectRef) -> Event | None:
-    events = [
-        event
-        for event in context.list_node_events(node_ref.name)
-        if _NOT_READY_PATTERN.search(f"{event.reason} {event.message}")
-    ]
-    return next((event for event in reversed(events) if context.is_event_recent(event, _MAX_EVENT_AGE)), None)
+    events = reversed(_list_not_ready_events(context, node_ref))
+    return next((event for event in events if context.is_event_recent(event, _MAX_EVENT_AGE)), None)
 
 
-def _find_first_not_ready_time(context: DiagnosisContext, node_ref: ObjectRef) -> datetime | None:
-    return next(
-        (
-            event.first_seen
-            for event in context.list_node_events(node_ref.name)
-            if _NOT_READY_PATTERN.search(f"{event.reason} {event.message}")
-        ),
-        None,
-    )
+def _list_not_ready_events(context: DiagnosisContext, node_ref: ObjectRef) -> list[Event]:
+    events = context.list_node_events(node_ref.name)
+    return [event for event in events if _NOT_READY_PATTERN.search(f"{event.reason} {event.message}")]
 
 
 def _infer_not_ready_nodes_from_events(context: DiagnosisContext) -> Iterator[Finding]:
@@ -126,14 +112,10 @@ def _infer_not_ready_nodes_from_events(context: DiagnosisContext) -> Iterator[Fi
     for event in context.events:
         if _NOT_READY_PATTERN.search(f"{event.reason} {event.message}") and context.is_event_recent(event):
             pod = context.pod_by_ref.get(event.subject)
-            if event.subject.kind == "Node":
-                node_name = event.subject.name
-            elif pod:
-                node_name = pod.node
-            else:
-                node_name = ""
-            if node_name:
-                event_by_node[node_name] = event
+            if event.subject.kind == "Node" and event.subject.name:
+                event_by_node[event.subject.name] = event
+            elif pod and pod.node:
+                event_by_node[pod.node] = event
     for node_name, event in event_by_node.items():
         ref = ObjectRef("Node", "", node_name)
         has_unready_pods = any(pod.node == node_name and not pod.ready for pod in context.pods)

@@ -85,8 +85,7 @@ def _build_oom_kill_finding(
         state, since=min((moment.at for moment in first_kill_moments), default=None), until=container.running_since if state == "recovered" else None,
         details=tuple(_iter_oom_kill_details(context, pod, container)), moments=tuple(dict.fromkeys((*first_kill_moments, *build_termination_timeline_entry(pod.ref, container.name, termination)))),
         facts={"key": container.name, "container": container.name, "limit": container.memory_limit, "node": pod.node, "resize": resize,
-               "hash": pod.template_hash, "again": str(container.restart_count) if state == "active" and container.running else "",
-               "memory": f"memory limit {container.memory_limit}" if container.memory_limit else "memory"},
+               "hash": pod.template_hash, "again": str(container.restart_count) if state == "active" and container.running else ""},
     )  # fmt: skip
 
 

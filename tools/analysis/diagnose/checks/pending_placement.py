@@ -37,9 +37,6 @@ _INSUFFICIENT_CAPACITY_PATTERN = compile_linear(r"Insufficient |Too many pods", 
 _PLACEMENT_RULE_PATTERN = compile_linear(
     r"node affinity/selector|node affinity|node selector|pod (?:anti-)?affinity|topology spread|free ports|\btaints?\b"
 )
-_NODE_PROBLEM_TAINT_PATTERN = compile_linear(
-    r"node\.kubernetes\.io/(not-ready|unreachable|disk-pressure|memory-pressure)"
-)
 
 
 def find_pods_blocked_by_placement_rules(context: DiagnosisContext) -> Iterator[Finding]:
@@ -49,11 +46,7 @@ def find_pods_blocked_by_placement_rules(context: DiagnosisContext) -> Iterator[
     ):
         if _INSUFFICIENT_CAPACITY_PATTERN.search(scheduler_message):
             continue
-        taint_match = _NODE_PROBLEM_TAINT_PATTERN.search(scheduler_message)
-        placement_finding = finding.with_facts(
-            rule="taint" if "taint" in scheduler_message else "rule",
-            taint=taint_match[0] if taint_match else "",
-        )
+        placement_finding = finding.with_facts(rule="taint" if "taint" in scheduler_message else "rule")
         pod = context.pod_by_ref.get(finding.subject)
         yield (
             _add_placement_blockers_to_finding(context, pod, placement_finding, scheduler_message)

@@ -143,7 +143,6 @@ class ResourceHolders:
 
     resource: str
     total: int
-    nodes: int
     holders: tuple[tuple[ObjectRef, int], ...]
     closed: tuple[str, ...] = ()
     """The names of the cordoned nodes that have the resource."""
@@ -203,9 +202,7 @@ def fetch_resource_holders(context: DiagnosisContext, resource: str) -> Resource
     cordoned_names = tuple(
         node.name for node in nodes_with_resource if node.get_bool("spec", "unschedulable")
     )
-    return ResourceHolders(
-        resource, total, len(nodes_with_resource), tuple(amount_by_workload.most_common()), cordoned_names
-    )
+    return ResourceHolders(resource, total, tuple(amount_by_workload.most_common()), cordoned_names)
 
 
 def _read_allocatable_amount(node: KubeObject, resource: str) -> int:

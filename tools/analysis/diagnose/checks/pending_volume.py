@@ -12,6 +12,7 @@ Elsewhere: k8sgpt pvc.go, storage.go; Popeye pv.go (1001, 1002), pvc.go (1003, 1
 from __future__ import annotations
 
 from collections.abc import Iterator
+from dataclasses import replace
 
 from interlock.core.clusters.objects import ObjectRef
 from interlock.core.clusters.pod_template import list_claim_names
@@ -59,7 +60,7 @@ def find_pending_volumes(context: DiagnosisContext) -> Iterator[Finding]:
             headline = Statement(f"{ref} is in phase {phase}", (build_get_object_call(ref),))
             category: Category = "configuration_error" if phase == "Pending" else "infrastructure"
             yield Finding("pending_volume", category, ref, find_workload_mounting_claim(context, ref) or ref, headline, since=claim.created_at,
-                          facts={"claim": ref.name, "class": claim.get_text("spec", "storageClassName")})  # fmt: skip
+                          facts={"claim": ref.name})  # fmt: skip
 
 
 def _build_pod_volume_wait_finding(context: DiagnosisContext, group: SignalGroup) -> Finding:
@@ -83,7 +84,7 @@ def _build_unbound_pvc_finding(context: DiagnosisContext, group: SignalGroup) ->
         state="recovered" if is_bound else "active", facts={"claim": group.subject.name},
     )  # fmt: skip
     workload = find_workload_mounting_claim(context, group.subject)
-    return claim_finding if workload is None else claim_finding.with_workload(workload)
+    return replace(claim_finding, workload=workload or claim_finding.workload)
 
 
 def build_pending_volume_brief(finding: Finding) -> Brief:

@@ -62,7 +62,7 @@ def _build_preemption_finding(context: DiagnosisContext, group: SignalGroup) -> 
     preemption_finding = build_signal_finding(
         context, "preempted_pods", "resource_exhaustion", group, f"{group.subject} was Preempted{preemptor_text}",
         state="recovered" if has_all_pods_ready(context, group.primary_signal.workload) else "active",
-        facts={"by": f"{preemptor_workload.name} ({preemptor_workload.namespace})" if preemptor_workload else "", "names": preemptor_workload.name if preemptor_workload else ""},
+        facts={"by": f"{preemptor_workload.name} ({preemptor_workload.namespace})" if preemptor_workload else ""},
     )  # fmt: skip
     return (
         preemption_finding.with_details(*_iter_pod_priority_statements(preemptor_pod))

@@ -29,16 +29,7 @@ def find_probes_with_undeclared_port(context: DiagnosisContext) -> Iterator[Find
     """
     for ref, workload in context.workloads.items():
         for container in workload.get_children("spec", "template", "spec", "containers"):
-            broken_probe = next(
-                filter(
-                    None,
-                    (
-                        _find_undeclared_probe_port(container, probe_type)
-                        for probe_type in ("startup", "liveness", "readiness")
-                    ),
-                ),
-                None,
-            )
+            broken_probe = _find_undeclared_probe_port(container)
             if broken_probe and any(
                 not pod.ready or pod.containers[0].restart_count for pod in context.list_workload_pods(ref)
             ):
@@ -56,16 +47,15 @@ def find_probes_with_undeclared_port(context: DiagnosisContext) -> Iterator[Find
                 )
 
 
-def _find_undeclared_probe_port(container: JsonView, probe_type: str) -> tuple[str, str] | None:
-    probe_spec = container.get_child(f"{probe_type}Probe")
-    port = probe_spec.get_text("httpGet", "port") or probe_spec.get_text("tcpSocket", "port")
-    is_named_port = port and not port.isdigit()
-    return (
-        (probe_type, port)
-        if is_named_port
-        and all(container_port.get_text("name") != port for container_port in container.get_children("ports"))
-        else None
-    )
+def _find_undeclared_probe_port(container: JsonView) -> tuple[str, str] | None:
+    """Return the type and the port name of the first probe whose port the container does not declare."""
+    declared_names = {port.get_text("name") for port in container.get_children("ports")}
+    for probe_type in ("startup", "liveness", "readiness"):
+        probe_spec = container.get_child(f"{probe_type}Probe")
+        port = probe_spec.get_text("httpGet", "port") or probe_spec.get_text("tcpSocket", "port")
+        if port and not port.isdigit() and port not in declared_names:
+            return probe_type, port
+    return None
 
 
 CHECK = Check(

@@ -61,14 +61,7 @@ def _build_quota_exceeded_finding(context: DiagnosisContext, group: SignalGroup)
         for signal, match in group.signals
         if signal_and_amounts is None or signal is signal_and_amounts[0]
     ]
-    quota_name = next(
-        (
-            refusal_match["name"] or refusal_match["failed"]
-            for refusal_match in refusal_matches
-            if refusal_match["name"] or refusal_match["failed"]
-        ),
-        "",
-    )
+    quota_name = next(filter(None, (match["name"] or match["failed"] for match in refusal_matches)), "")
     resource = _extract_quota_resource_names(
         signal_and_amounts[1]["asked"] if signal_and_amounts else group.primary_signal.text
     )
@@ -88,7 +81,7 @@ def _build_quota_exceeded_finding(context: DiagnosisContext, group: SignalGroup)
         group = replace(group, signals=((signal_and_amounts[0], group.match), *group.signals))
     quota_finding = build_signal_finding(
         context, "quota_exceeded", "resource_exhaustion", group, text, quote=PATTERN,
-        facts={"quota": quota_name, "resource": resource, "namespace": namespace, "key": quota_name, "unset": unset_resources},
+        facts={"quota": quota_name, "resource": resource,  "key": quota_name, "unset": unset_resources},
     )  # fmt: skip
     return replace(
         quota_finding, related=(ObjectRef("ResourceQuota", namespace, quota_name),) if quota_name else ()

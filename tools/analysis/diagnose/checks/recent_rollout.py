@@ -62,8 +62,7 @@ def build_rollout_change_finding(ref: ObjectRef, change: RolloutChange) -> Findi
     headline, *other_statements = change.describe_changed_fields(ref)
     return Finding(
         "recent_rollout", "unknown", ref, ref, headline, severity="info", part="change", since=change.at,
-        details=tuple(other_statements[:3]), facts={"hash": change.template_hash, "fields": " ".join(field.path for field in change.fields),
-                                          "replicaset": change.revision_name},
+        details=tuple(other_statements[:3]), facts={"hash": change.template_hash, "fields": " ".join(field.path for field in change.fields)},
         change=change.to_change(ref), moments=change.build_timeline_entries(ref),
     )  # fmt: skip
 

@@ -11,9 +11,7 @@ Elsewhere: k8sgpt pod.go (quotes the scheduler).
 from __future__ import annotations
 
 from collections.abc import Iterator
-from decimal import Decimal
 
-from interlock.core.clusters.objects import KubeObject
 from interlock.core.clusters.quantities import format_byte_quantity, parse_quantity
 from interlock.core.clusters.rules.placement import is_node_selected
 from interlock.core.clusters.rules.pod_resources import list_pod_amounts, sum_pod_amount
@@ -38,7 +36,7 @@ def find_pods_larger_than_any_node(context: DiagnosisContext) -> Iterator[Findin
             node_sizes = [
                 (size, node)
                 for node in eligible_nodes
-                if (size := _read_allocatable_quantity(node, resource)) is not None
+                if (size := parse_quantity(node.get_value("status", "allocatable", resource))) is not None
             ]
             if len(node_sizes) == len(eligible_nodes) and requested_amount > max(
                 size for size, _ in node_sizes
@@ -51,10 +49,6 @@ def find_pods_larger_than_any_node(context: DiagnosisContext) -> Iterator[Findin
                 next_step = f"lower the {resource} request or add a larger node"
                 yield build_object_finding("request_too_large", pod.ref, problem, next_step, category="resource_exhaustion",
                             workload=pod.workload, since=pod.raw.created_at, key=resource)  # fmt: skip
-
-
-def _read_allocatable_quantity(node: KubeObject, resource: str) -> Decimal | None:
-    return parse_quantity(node.get_value("status", "allocatable", resource))
 
 
 CHECK = Check(

@@ -68,8 +68,7 @@ def find_stuck_rollouts(context: DiagnosisContext) -> Iterator[Finding]:
                 context, ref, Statement(text, (build_get_object_call(ref),)), stuck_since, details
             )
             yield replace(active_finding, moments=build_condition_timeline_entry(ref, progressing_condition))
-        elif ref in signal_by_deployment and has_all_pods_ready(context, ref):
-            signal = signal_by_deployment[ref]
+        elif (signal := signal_by_deployment.get(ref)) and has_all_pods_ready(context, ref):
             text = f"The rollout of {ref} was stuck: {signal.reason or quote_excerpt(signal.text)}"
             past_finding = _build_stuck_rollout_finding(
                 context, ref, Statement(text, (signal.evidence_call,)), signal.first_seen
@@ -81,8 +80,7 @@ def find_stuck_rollouts(context: DiagnosisContext) -> Iterator[Finding]:
                 severity="warning",
                 moments=build_first_signal_timeline_entry([signal]),
             )
-        elif ref in signal_by_deployment:
-            signal = signal_by_deployment[ref]
+        elif signal:
             text = f"The rollout of {ref} is stuck: {signal.reason or quote_excerpt(signal.text)}"
             details = [
                 Statement.from_quoted_message(ref, quote_excerpt(signal.text), (signal.evidence_call,))

@@ -145,30 +145,16 @@ def _diagnose_service_without_pods(
         intended_workload = _guess_intended_service_workload(context, ref, service)
         text = f"{ref} has 0 endpoints: its selector {selector} matches 0 pods"
         selector_finding = _build_no_endpoints_finding(context, ref, text, [], "fault", intended_workload)
-        label_differences = (
-            _describe_selector_label_differences(context, service, intended_workload)
-            if intended_workload
-            else []
-        )
-        difference_statements = (
-            [
-                Statement(
-                    f"The pods of {intended_workload} {difference}",
-                    (build_get_object_call(intended_workload),),
-                )
-                for difference in label_differences
-            ]
-            if intended_workload
-            else []
-        )
-        selector_finding = selector_finding.with_details(*difference_statements).with_facts(
-            selector=selector, differing=" and ".join(label_differences)
-        )
-        yield (
-            selector_finding
-            if intended_workload or _is_service_in_use(context, ref)
-            else replace(selector_finding, part="context", severity="info")
-        )
+        selector_finding = selector_finding.with_facts(selector=selector)
+        if intended_workload:
+            differences = _describe_selector_label_differences(context, service, intended_workload)
+            calls = (build_get_object_call(intended_workload),)
+            statements = [Statement(f"The pods of {intended_workload} {text}", calls) for text in differences]
+            yield selector_finding.with_details(*statements).with_facts(differing=" and ".join(differences))
+        elif _is_service_in_use(context, ref):
+            yield selector_finding
+        else:
+            yield replace(selector_finding, part="context", severity="info")
 
 
 def _is_service_in_use(context: DiagnosisContext, ref: ObjectRef) -> bool:

@@ -21,7 +21,7 @@ from interlock.tools.analysis.diagnose.findings.log_numbers import Series, extra
 from interlock.tools.analysis.diagnose.findings.phrases import quote_excerpt
 from interlock.tools.analysis.diagnose.findings.timeline_entries import build_first_log_timeline_entry
 from interlock.tools.analysis.diagnose.inputs.context import DiagnosisContext
-from interlock.tools.analysis.diagnose.inputs.log_history import LogHistory, MessageGroup
+from interlock.tools.analysis.diagnose.inputs.log_history import TIME_BUCKET_COUNT, LogHistory, MessageGroup
 from interlock.tools.analysis.diagnose.model import Brief, Finding, Statement
 from interlock.tools.analysis.diagnose.problem import RemedyKind, Symptom
 from interlock.tools.sources.logs.message import extract_bare_message
@@ -81,15 +81,8 @@ def _measure_median_growth(number_series: Series, history: LogHistory) -> tuple[
     The last median must be at least 80 % of the highest one and at least `_MIN_GROWTH_FACTOR` times the
     first. At most one period may be without values.
     """
-    medians = [
-        period_median
-        for period_median in number_series.compute_bucket_medians(history)
-        if period_median is not None
-    ]
-    if (
-        len(medians) < len(number_series.compute_bucket_medians(history)) - 1
-        or medians[-1] < max(medians) * 0.8
-    ):
+    medians = number_series.compute_bucket_medians(history)
+    if len(medians) < TIME_BUCKET_COUNT - 1 or medians[-1] < max(medians) * 0.8:
         return None
     return (
         (medians[0], medians[-1])
@@ -105,11 +98,7 @@ def _describe_fastest_growing_number(history: LogHistory, all_series: Sequence[S
     """
     candidates = []
     for number_series in all_series:
-        medians = [
-            period_median
-            for period_median in number_series.compute_bucket_medians(history)
-            if period_median is not None
-        ]
+        medians = number_series.compute_bucket_medians(history)
         if (growth := _measure_median_growth(number_series, history)) and medians == sorted(medians):
             candidates.append(
                 (growth[1] / growth[0], f"{number_series.name} grew from {growth[0]:.0f} to {growth[1]:.0f}")

@@ -10,13 +10,10 @@ Elsewhere: k8sgpt log.go (any line with error or failure words).
 
 from __future__ import annotations
 
-from collections.abc import Iterator
-
-from interlock.core.clusters.objects import ObjectRef
 from interlock.core.text.linear_regex import compile_linear
 from interlock.tools.analysis.diagnose.findings.log_check import build_log_pattern_check
 from interlock.tools.analysis.diagnose.inputs.context import DiagnosisContext
-from interlock.tools.analysis.diagnose.model import Statement, build_get_object_call
+from interlock.tools.analysis.diagnose.model import Finding, Statement, build_get_object_call
 from interlock.tools.analysis.diagnose.problem import RemedyKind, Symptom
 
 PATTERN = compile_linear(
@@ -25,16 +22,15 @@ PATTERN = compile_linear(
 )
 
 
-def _describe_disabled_token_automount(context: DiagnosisContext, workload: ObjectRef) -> Iterator[Statement]:
-    """Yield a statement if the pod template sets `automountServiceAccountToken` to false."""
-    workload_object = context.workloads.get(workload)
+def _add_disabled_automount_detail(context: DiagnosisContext, finding: Finding) -> Finding:
+    workload = context.workloads.get(finding.workload)
     if (
-        workload_object
-        and workload_object.get_bool("spec", "template", "spec", "automountServiceAccountToken") is False
+        not workload
+        or workload.get_bool("spec", "template", "spec", "automountServiceAccountToken") is not False
     ):
-        yield Statement(
-            f"{workload} has automountServiceAccountToken false", (build_get_object_call(workload),)
-        )
+        return finding
+    text = f"{finding.workload} has automountServiceAccountToken false"
+    return finding.with_details(Statement(text, (build_get_object_call(finding.workload),)))
 
 
 CHECK = build_log_pattern_check(
@@ -43,7 +39,7 @@ CHECK = build_log_pattern_check(
     PATTERN,
     "has no token to ask the API server with",
     "set automountServiceAccountToken to true in its pod template",
-    find_causes=_describe_disabled_token_automount,
+    refine=_add_disabled_automount_detail,
     symptom=Symptom.MISCONFIGURED,
     remedy=RemedyKind.FIX_CONFIG,
 )

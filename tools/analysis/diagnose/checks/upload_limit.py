@@ -55,34 +55,21 @@ def find_rejected_large_uploads(context: DiagnosisContext) -> Iterator[Finding]:
         size_mib = max(1, int(match["size"]) // _MIB)
         # The Ingress accepted the upload, and the workload's own nginx rejected it.
         if group.workload in backend_workloads:
+            subject = group.workload
             problem = (
                 f"refuses uploads of {size_mib} MiB with 413: they are over client_max_body_size of its nginx"
             )
             next_step = f"raise client_max_body_size in the nginx configuration of {group.workload.name}"
-            refusals.setdefault(
-                group.workload,
-                build_object_finding(
-                    "upload_limit", group.workload, problem, next_step, since=group.first_seen
-                ),
-            )
-            continue
-        problem, next_step = _describe_upload_limit_and_fix(context, route.ingress, size_mib)
-        refusal_statement = Statement(
-            f"{group.workload} refused {match['size']} bytes",
-            (group.sample.build_evidence_call(match["size"]),),
+            details = []
+        else:
+            subject = backend_workloads[0] if backend_workloads else build_ref(route.ingress)
+            problem, next_step = _describe_upload_limit_and_fix(context, route.ingress, size_mib)
+            evidence_call = group.sample.build_evidence_call(match["size"])
+            details = [Statement(f"{group.workload} refused {match['size']} bytes", (evidence_call,))]
+        finding = build_object_finding(
+            "upload_limit", subject, problem, next_step, since=group.first_seen, details=details
         )
-        subject = backend_workloads[0] if backend_workloads else build_ref(route.ingress)
-        refusals.setdefault(
-            subject,
-            build_object_finding(
-                "upload_limit",
-                subject,
-                problem,
-                next_step,
-                since=group.first_seen,
-                details=[refusal_statement],
-            ),
-        )
+        refusals.setdefault(subject, finding)
     yield from refusals.values()
 
 

@@ -30,10 +30,7 @@ def find_firing_usage_monitors(context: DiagnosisContext) -> Iterator[Finding]:
     """Yield a finding for each firing monitor that measures the CPU or memory usage of a workload."""
     for monitor in context.monitors or ():
         resource_match = _RESOURCE_PATTERN.search(monitor.name_and_query)
-        workload = next(
-            (candidate for candidate in sorted(context.workloads) if monitor.mentions_workload(candidate)),
-            None,
-        )
+        workload = next(filter(monitor.mentions_workload, sorted(context.workloads)), None)
         if (
             monitor.state == "firing"
             and resource_match

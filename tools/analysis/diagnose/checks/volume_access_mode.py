@@ -40,31 +40,19 @@ def find_unbindable_volume_claims(context: DiagnosisContext) -> Iterator[Finding
             for volume in context.list_objects("persistentvolumes")
             if _is_volume_available_for_claim(volume, claim)
         ]
-        if not volumes and (taken_reason := _describe_taken_volume(context, claim)):
-            ref = build_ref(claim)
+        mismatches = [_describe_volume_claim_mismatch(claim, volume) for volume in volumes]
+        if not volumes and (problem := _describe_taken_volume(context, claim)):
             next_step = "make another volume, or release that one"
-            yield build_object_finding(
-                "volume_access_mode",
-                ref,
-                taken_reason,
-                next_step,
-                workload=find_workload_mounting_claim(context, ref),
-                since=claim.created_at,
-            )
-        mismatches = [
-            mismatch for volume in volumes if (mismatch := _describe_volume_claim_mismatch(claim, volume))
-        ]
-        if volumes and len(mismatches) == len(volumes):
-            ref = build_ref(claim)
+        elif volumes and all(mismatches):
+            problem = mismatches[0]
             next_step = "make a volume that fits, or make the claim again with what the volume offers"
-            yield build_object_finding(
-                "volume_access_mode",
-                ref,
-                mismatches[0],
-                next_step,
-                workload=find_workload_mounting_claim(context, ref),
-                since=claim.created_at,
-            )
+        else:
+            continue
+        ref = build_ref(claim)
+        workload = find_workload_mounting_claim(context, ref)
+        yield build_object_finding(
+            "volume_access_mode", ref, problem, next_step, workload=workload, since=claim.created_at
+        )
 
 
 def _is_volume_available_for_claim(volume: KubeObject, claim: KubeObject) -> bool:

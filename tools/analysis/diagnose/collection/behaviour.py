@@ -18,6 +18,7 @@ from datetime import timedelta
 
 from interlock.core.cancellation import iter_until_stopped
 from interlock.core.clusters.objects import ObjectRef
+from interlock.core.formats.mappings import group_items
 from interlock.tools.analysis.compare.log_reading import (
     LogReader,
     mark_start_up_lines,
@@ -89,9 +90,7 @@ def compare_behaviour(diagnosis_context: DiagnosisContext, context: Context) -> 
     budget = _ByteBudget()
     stream_pairs = list(_iter_streams(diagnosis_context, context, read_workloads, budget))
     streams = [stream for stream, _ in stream_pairs]
-    streams_by_namespace: dict[str, list[Stream]] = defaultdict(list)
-    for stream in streams:
-        streams_by_namespace[stream.workload.namespace].append(stream)
+    streams_by_namespace = group_items(streams, lambda stream: stream.workload.namespace)
     differences: list[Difference] = []
     for namespace_streams in iter_until_stopped(streams_by_namespace.values()):
         busy_streams = drop_idle_start(namespace_streams)

@@ -186,16 +186,11 @@ def _plan_log_store_queries(context: DiagnosisContext, backend: LogBackend) -> I
 
     A metered store, which charges for searches or limits their rate, gets only the few most useful ones.
     """
-    store_names = backend.names if isinstance(backend, LogSources) else ()
-    metered_stores = [
-        store_name
-        for store_name in store_names
-        if isinstance(backend, LogSources) and backend.is_metered(store_name)
-    ]
-    if not metered_stores:
+    if not isinstance(backend, LogSources) or not any(map(backend.is_metered, backend.names)):
         yield from _build_unmetered_store_queries(context)
-    for store_name in store_names if metered_stores else ():
-        if store_name not in metered_stores:
+        return
+    for store_name in backend.names:
+        if not backend.is_metered(store_name):
             yield from (
                 replace(query, source=store_name) for query in _build_unmetered_store_queries(context)
             )
@@ -224,13 +219,7 @@ def _build_metered_store_queries(context: DiagnosisContext, source: str) -> Iter
 
     If the scope names no namespace, yield one query for all warnings.
     """
-    base_query = LogQuery(
-        start=context.now - context.window,
-        end=context.now,
-        limit=_MAX_LINES_PER_SEARCH,
-        needs_total=False,
-        source=source,
-    )
+    base_query = replace(_build_window_query(context), source=source)
     if not context.scope.namespaces:
         yield replace(base_query, level="warn")
         return
@@ -250,50 +239,30 @@ def _build_metered_store_queries(context: DiagnosisContext, source: str) -> Iter
 
 def _build_unmetered_store_queries(context: DiagnosisContext) -> Iterator[LogQuery]:
     """Yield queries by namespace, by service and by name, because stores tag their lines in different ways."""
-    start, end = context.now - context.window, context.now
+    base_query = _build_window_query(context)
     refs = (*sorted(context.target_workloads), *sorted(context.dependencies))
     services = [ref.name for ref in refs[:_MAX_SERVICES]]
     object_names = {*services, *(ref.name for ref in context.targets)}
     if context.scope.alert and (service := context.scope.alert.tags.get("service")):
         services.append(service)
     for namespace in context.namespaces[:_MAX_NAMESPACES]:
-        yield LogQuery(
-            namespace=namespace, start=start, end=end, limit=_MAX_LINES_PER_SEARCH, needs_total=False
-        )
-        yield LogQuery(
-            namespace=namespace,
-            level="warn",
-            start=start,
-            end=end,
-            limit=_MAX_LINES_PER_SEARCH,
-            needs_total=False,
-        )
+        yield replace(base_query, namespace=namespace)
+        yield replace(base_query, namespace=namespace, level="warn")
     for name in dict.fromkeys(services):
-        yield LogQuery(service=name, start=start, end=end, limit=_MAX_LINES_PER_SEARCH, needs_total=False)
-        yield LogQuery(
-            service=name, level="error", start=start, end=end, limit=_MAX_LINES_PER_SEARCH, needs_total=False
-        )
-        yield LogQuery(workload=name, start=start, end=end, limit=_MAX_LINES_PER_SEARCH, needs_total=False)
-        yield LogQuery(
-            text=name,
-            has_fixed_text=name in object_names,
-            start=start,
-            end=end,
-            limit=_MAX_LINES_PER_SEARCH,
-            needs_total=False,
-        )
+        yield replace(base_query, service=name)
+        yield replace(base_query, service=name, level="error")
+        yield replace(base_query, workload=name)
+        yield replace(base_query, text=name, has_fixed_text=name in object_names)
     for ref in sorted(context.targets)[:_MAX_SERVICES]:
         if ref.kind in ("Pod", "Node"):
-            yield LogQuery(
-                text=ref.name,
-                has_fixed_text=True,
-                start=start,
-                end=end,
-                limit=_MAX_LINES_PER_SEARCH,
-                needs_total=False,
-            )
+            yield replace(base_query, text=ref.name, has_fixed_text=True)
     if not context.scope.namespaces or not context.targets:
-        yield LogQuery(level="warn", start=start, end=end, limit=_MAX_LINES_PER_SEARCH, needs_total=False)
+        yield replace(base_query, level="warn")
+
+
+def _build_window_query(context: DiagnosisContext) -> LogQuery:
+    start = context.now - context.window
+    return LogQuery(start=start, end=context.now, limit=_MAX_LINES_PER_SEARCH, needs_total=False)
 
 
 def _split_stack_trace_entry(line: LogLine) -> list[LogLine]:
@@ -316,8 +285,8 @@ def _convert_to_workload_log_line(context: DiagnosisContext, line: LogLine) -> W
         _parse_log_tags(line.tags),
         strip_control_characters(line.message_with_reason[:MAX_LINE_LENGTH]).text,
     )
-    pod = _get_pod_by_name(
-        context, tags.get("pod_name") or tags.get("kube_pod") or line.host
+    pod = context.pod_by_name.get(
+        tags.get("pod_name") or tags.get("kube_pod") or line.host
     ) or _find_pod_named_in_text(context, message)
     namespace = tags.get("kube_namespace") or tags.get("namespace", "")
     workload = (
@@ -365,16 +334,12 @@ def _parse_log_tags(tags: tuple[str, ...]) -> dict[str, str]:
     return {key: tag_value for key, _, tag_value in pairs if tag_value}
 
 
-def _get_pod_by_name(context: DiagnosisContext, name: str) -> Pod | None:
-    return context.pod_by_name.get(name)
-
-
 def _find_pod_named_in_text(context: DiagnosisContext, text: str) -> Pod | None:
     return next(
         (
             pod
             for word in sorted(extract_possible_object_names(text), key=len, reverse=True)
-            if (pod := _get_pod_by_name(context, word))
+            if (pod := context.pod_by_name.get(word))
         ),
         None,
     )

@@ -11,9 +11,9 @@ from functools import partial
 from itertools import islice, zip_longest
 
 from interlock.core.cancellation import map_in_threads
-from interlock.core.clusters.objects import ObjectRef
 from interlock.core.clusters.reader import ClusterReads
 from interlock.core.evidence.gaps import report_gap
+from interlock.core.formats.mappings import group_items
 from interlock.core.text.linear_regex import LineBlocks
 from interlock.tools.analysis.diagnose.checks import loopback_only
 from interlock.tools.analysis.diagnose.findings.workload_state import list_current_serving_pods
@@ -178,9 +178,7 @@ def _select_history_pods(context: DiagnosisContext) -> list[Pod]:
 
 def _interleave_pods_by_workload(pods: list[Pod]) -> Iterator[Pod]:
     """Yield the first pod of each workload, then the second pod of each, and so on."""
-    pods_by_workload: dict[ObjectRef, list[Pod]] = {}
-    for pod in pods:
-        pods_by_workload.setdefault(pod.workload, []).append(pod)
+    pods_by_workload = group_items(pods, lambda pod: pod.workload)
     for row in zip_longest(*pods_by_workload.values()):
         yield from (pod for pod in row if pod)
 

@@ -2,9 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Callable, Iterator
 
-from interlock.core.clusters.objects import ObjectRef
 from interlock.core.text.linear_regex import Match, Pattern
 from interlock.tools.analysis.diagnose.check import Check
 from interlock.tools.analysis.diagnose.findings.log_findings import (
@@ -14,11 +13,8 @@ from interlock.tools.analysis.diagnose.findings.log_findings import (
 from interlock.tools.analysis.diagnose.findings.phrases import quote_excerpt
 from interlock.tools.analysis.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.analysis.diagnose.log_lines import WorkloadLogLine
-from interlock.tools.analysis.diagnose.model import Category, Finding, Statement
+from interlock.tools.analysis.diagnose.model import Category, Finding
 from interlock.tools.analysis.diagnose.problem import RemedyKind, Symptom
-
-CauseFinder = Callable[[DiagnosisContext, ObjectRef], Iterable[Statement]]
-"""A function that returns statements about the cause, taken from a workload's objects."""
 
 
 def build_log_pattern_check(
@@ -30,7 +26,6 @@ def build_log_pattern_check(
     *,
     symptom: Symptom,
     remedy: RemedyKind,
-    find_causes: CauseFinder = lambda _context, _workload: (),
     refine: Callable[[DiagnosisContext, Finding], Finding] = lambda _context, finding: finding,
 ) -> Check:
     """Build a check that reports the log lines that match `pattern`.
@@ -51,7 +46,7 @@ def build_log_pattern_check(
                 context, check_id, category, group, f"{group.subject} {problem}: {quoted_match}", pattern
             )
             finding = finding.with_facts(what=f"{problem}: {quoted_match}", next=next_step)
-            yield refine(context, finding.with_details(*find_causes(context, group.workload)))
+            yield refine(context, finding)
 
     return Check(
         find_log_pattern_matches,

@@ -49,15 +49,15 @@ class Series:
     milliseconds: float = 0.0
     """The length of one unit in milliseconds, or 0 if the number is not a duration."""
 
-    def compute_bucket_medians(self, history: LogHistory) -> list[float | None]:
-        """Return the median for each time bucket of the history, or None for a bucket with too few values."""
+    def compute_bucket_medians(self, history: LogHistory) -> list[float]:
+        """Return the median of each time bucket of the history that has enough values, oldest first."""
         buckets: list[list[float]] = [[] for _ in range(TIME_BUCKET_COUNT)]
         for at, value in zip(self.times, self.values, strict=True):
             if at >= history.begin:
                 buckets[
                     min(TIME_BUCKET_COUNT - 1, int((at - history.begin) / history.span * TIME_BUCKET_COUNT))
                 ].append(value)
-        return [median(bucket) if len(bucket) >= 5 else None for bucket in buckets]
+        return [median(bucket) for bucket in buckets if len(bucket) >= 5]
 
 
 def extract_number_series(message_group: MessageGroup) -> list[Series]:

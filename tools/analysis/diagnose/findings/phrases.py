@@ -5,11 +5,10 @@ The output is short and true to its source.
 
 from __future__ import annotations
 
-from collections.abc import Iterable
 from datetime import datetime
 
 from interlock.core.clock import format_time
-from interlock.core.clusters.objects import KubeObject, ObjectRef
+from interlock.core.clusters.objects import KubeObject
 from interlock.core.text.linear_regex import Pattern, compile_linear
 from interlock.core.text.wording import format_count, truncate_to_whole_words
 from interlock.tools.analysis.diagnose.inputs.context import DiagnosisContext
@@ -116,8 +115,3 @@ def extract_search_text(text: str, pattern: Pattern) -> str:
     """Return up to 80 characters to find the log line again: the match, or else the start of the line."""
     match = pattern.search(text)
     return (match[0] if match else text)[:80].strip()
-
-
-def format_object_refs(refs: Iterable[ObjectRef]) -> str:
-    """Join object references with commas."""
-    return ", ".join(map(str, refs))

@@ -91,16 +91,9 @@ def find_last_termination(context: DiagnosisContext, pod: Pod, container: Contai
 
 def _filter_termination_lines(lines: Sequence[WorkloadLogLine]) -> list[WorkloadLogLine]:
     blocks = LineBlocks([line.text for line in lines])
-    return [
-        lines[index]
-        for index in sorted(
-            {
-                match_index
-                for pattern in (_EXIT_CODE_PATTERN, _OOM_PATTERN)
-                for match_index, _ in blocks.iter_matching_lines(pattern)
-            }
-        )
-    ]
+    patterns = (_EXIT_CODE_PATTERN, _OOM_PATTERN)
+    indexes = {index for pattern in patterns for index, _ in blocks.iter_matching_lines(pattern)}
+    return [lines[index] for index in sorted(indexes)]
 
 
 def parse_exit_code_and_reason(text: str) -> tuple[int | None, str] | None:

@@ -5,7 +5,7 @@ passwords and retries.
 from __future__ import annotations
 
 from collections.abc import Iterator
-from datetime import timedelta
+from datetime import datetime, timedelta
 
 from interlock.core.clusters.objects import ObjectRef
 from interlock.core.text.linear_regex import compile_linear, compile_whole_word_pattern
@@ -66,17 +66,18 @@ def iter_usual_errors(context: DiagnosisContext) -> Iterator[tuple[LogHistory, M
             )
 
 
+def find_last_release_time(context: DiagnosisContext, workload: ObjectRef) -> datetime | None:
+    """Return when the workload's newest ReplicaSet was created, or None if it has no older one."""
+    release_times = [replicaset.created_at for replicaset in context.list_workload_replicasets(workload)]
+    return max(filter(None, release_times), default=None) if len(release_times) > 1 else None
+
+
 def _is_history_after_recent_release(context: DiagnosisContext, history: LogHistory) -> bool:
     """Return whether the last release is recent and older than the start of the log history.
 
     In that case the log cannot show whether the errors existed before the release.
     """
-    release_times = [
-        replicaset.created_at for replicaset in context.list_workload_replicasets(history.workload)
-    ]
-    last_release_at = (
-        max((at for at in release_times if at), default=None) if len(release_times) > 1 else None
-    )
+    last_release_at = find_last_release_time(context, history.workload)
     return (
         last_release_at is not None
         and last_release_at <= history.begin
@@ -90,8 +91,7 @@ def iter_rollout_only_errors(context: DiagnosisContext) -> Iterator[tuple[Object
     At least ten normal lines must follow the rollout.
     """
     for workload, lines in context.lines_by_workload.items():
-        release_times = [replicaset.created_at for replicaset in context.list_workload_replicasets(workload)]
-        rollout_at = max((at for at in release_times if at), default=None) if len(release_times) > 1 else None
+        rollout_at = find_last_release_time(context, workload)
         errors = [line for line in lines if line.warns and line.at]
         if not rollout_at or not errors or context.now - rollout_at > context.window:
             continue

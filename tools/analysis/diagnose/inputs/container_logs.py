@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Callable, Iterator
 from dataclasses import dataclass
 from functools import partial
 
@@ -55,7 +55,7 @@ def read_container_log(context: ObjectGraph, pod: Pod, container: Container) -> 
     lines: list[WorkloadLogLine] = []
     gap = None
     is_cut = False
-    for previous in _list_previous_log_flags(container):
+    for previous in (False, True) if container.restart_count else (False,):
         if previous and container.waiting and lines:
             break  # while the container waits to restart, the kubelet serves the ended run as the current log
         read_log = partial(_read_log_with_adaptive_tail, context, pod, container, previous=previous)
@@ -106,10 +106,6 @@ def parse_container_log(
         previous=previous,
     )
     return ContainerLog(container.name, pod.ref, tuple(lines), is_cut=is_cut)
-
-
-def _list_previous_log_flags(container: Container) -> Iterable[bool]:
-    return (False, True) if container.restart_count else (False,)
 
 
 def _read_log_with_adaptive_tail(

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from collections import defaultdict
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field, replace
 from datetime import timedelta
@@ -13,6 +12,7 @@ from interlock.core.clusters.gitops_site import GitOpsSite
 from interlock.core.clusters.objects import ObjectRef
 from interlock.core.clusters.revisions import Revision
 from interlock.core.evidence.gaps import Gap, report_gap
+from interlock.core.formats.mappings import group_items
 from interlock.core.text.linear_regex import Pattern
 from interlock.tools.analysis.diagnose.inputs.container_logs import ContainerLog, read_cluster_dns_logs
 from interlock.tools.analysis.diagnose.inputs.dependencies import Dependency, find_workload_dependencies
@@ -129,10 +129,7 @@ class DiagnosisContext(Observations):
 
     @cached_property
     def _signals_about(self) -> dict[ObjectRef, list[Signal]]:
-        index: dict[ObjectRef, list[Signal]] = defaultdict(list)
-        for signal in self.signals:
-            index[signal.subject].append(signal)
-        return index
+        return group_items(self.signals, lambda signal: signal.subject)
 
     def list_signals_about(self, ref: ObjectRef) -> list[Signal]:
         """Return the events, status messages and log lines in `signals` that are about one object."""

@@ -233,15 +233,10 @@ def _iter_config_map_settings(
 ) -> Iterator[Setting]:
     if not name:
         return
-    config_map = next(
-        (
-            candidate
-            for candidate in context.list_optional_in_namespace("configmaps", ref.namespace)
-            if candidate.name == name
-        ),
-        None,
+    config_maps = context.list_optional_in_namespace("configmaps", ref.namespace)
+    entries = next(
+        (config_map.get_string_map("data") for config_map in config_maps if config_map.name == name), {}
     )
-    entries = config_map.get_string_map("data") if config_map else {}
     for entry_key, text in entries.items():
         if key in ("", entry_key):
             yield Setting(

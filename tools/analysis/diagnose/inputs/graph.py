@@ -8,6 +8,7 @@ from datetime import timedelta
 from functools import cached_property
 
 from interlock.core.clusters.objects import KubeObject, ObjectRef, build_ref
+from interlock.core.formats.mappings import group_items
 from interlock.tools.analysis.diagnose.inputs.names import (
     infer_cronjob_name,
     infer_deployment_name,
@@ -81,10 +82,7 @@ class ObjectGraph(ObjectLists):
 
     @cached_property
     def _pods_by_workload(self) -> dict[ObjectRef, list[Pod]]:
-        index: dict[ObjectRef, list[Pod]] = defaultdict(list)
-        for pod in self.pods:
-            index[pod.workload].append(pod)
-        return index
+        return group_items(self.pods, lambda pod: pod.workload)
 
     def list_workload_pods(self, workload: ObjectRef) -> list[Pod]:
         return self._pods_by_workload.get(workload, [])
@@ -101,10 +99,7 @@ class ObjectGraph(ObjectLists):
 
     @cached_property
     def _events_by_object(self) -> dict[ObjectRef, list[Event]]:
-        index: dict[ObjectRef, list[Event]] = defaultdict(list)
-        for event in self.events:
-            index[event.subject].append(event)
-        return index
+        return group_items(self.events, lambda event: event.subject)
 
     def list_events_about(self, ref: ObjectRef) -> list[Event]:
         """Return the events about one object, oldest first."""

@@ -47,14 +47,9 @@ def parse_service_host(host: str, namespace: str) -> tuple[str, str]:
 def resolve_host_to_peer(context: Observations, host: str, port: str, namespace: str) -> Peer:
     """Resolve a host to its Service and workloads, using the objects that were read."""
     service = _resolve_host_to_service(context, host, namespace)
-    if service is None:
-        return Peer(host, port, None, _resolve_workloads_without_service(context, host, namespace))
+    workloads = tuple(context.list_service_workloads(service)) if service else ()
     return Peer(
-        host,
-        port,
-        service,
-        tuple(context.list_service_workloads(service))
-        or _resolve_workloads_without_service(context, host, namespace),
+        host, port, service, workloads or _resolve_workloads_without_service(context, host, namespace)
     )
 
 

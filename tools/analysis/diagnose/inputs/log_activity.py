@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections import defaultdict
 from collections.abc import Iterable
 from dataclasses import dataclass
 from datetime import datetime
@@ -42,24 +43,18 @@ def extract_log_activity(lines: Iterable[WorkloadLogLine]) -> LogActivity:
         index: match[1] or match[2] or match[3]
         for index, match in blocks.iter_matching_lines(_RESPONSE_STATUS_PATTERN)
     }
-    activity_lines = [
-        (timestamp, line, status_class_by_index.get(index, ""))
-        for index, (timestamp, line) in enumerate(timed_lines)
-        if index not in probe_indexes
-    ]
+    times_by_status_class: dict[str, list[datetime]] = defaultdict(list)
+    normal_line_times = []
+    for index, (timestamp, line) in enumerate(timed_lines):
+        if index in probe_indexes:
+            continue
+        status_class = status_class_by_index.get(index, "")
+        times_by_status_class["2" if status_class == "3" else status_class].append(timestamp)
+        if status_class != "5" and not line.warns:
+            normal_line_times.append(timestamp)
     return LogActivity(
-        success_times=tuple(
-            timestamp for timestamp, _, status_class in activity_lines if status_class in ("2", "3")
-        ),
-        failure_times=tuple(
-            timestamp for timestamp, _, status_class in activity_lines if status_class == "5"
-        ),
-        refusal_times=tuple(
-            timestamp for timestamp, _, status_class in activity_lines if status_class == "4"
-        ),
-        normal_line_times=tuple(
-            timestamp
-            for timestamp, line, status_class in activity_lines
-            if status_class != "5" and not line.warns
-        ),
+        success_times=tuple(times_by_status_class["2"]),
+        failure_times=tuple(times_by_status_class["5"]),
+        refusal_times=tuple(times_by_status_class["4"]),
+        normal_line_times=tuple(normal_line_times),
     )

@@ -128,14 +128,7 @@ def _resolve_metric_workload(context: Observations, reading: CurrentValue) -> Ob
     It is the owner of its pod, the workload of that name, or the workload behind its Service.
     """
     if reading.is_pod:
-        pod = next(
-            (
-                candidate
-                for candidate in context.pods
-                if (candidate.ref.namespace, candidate.ref.name) == (reading.namespace, reading.name)
-            ),
-            None,
-        )
+        pod = context.pod_by_ref.get(ObjectRef("Pod", reading.namespace, reading.name))
         return pod.workload if pod else None
     same_name_workloads = (
         ref for ref in context.workloads if (ref.namespace, ref.name) == (reading.namespace, reading.name)

@@ -9,6 +9,7 @@ from functools import cached_property
 from typing import TYPE_CHECKING
 
 from interlock.core.clusters.objects import ObjectRef, build_ref
+from interlock.core.formats.mappings import group_items
 from interlock.core.text.linear_regex import LineBlocks, Match, Pattern, compile_linear
 from interlock.tools.analysis.diagnose.inputs.graph import ObjectGraph
 from interlock.tools.analysis.diagnose.inputs.log_activity import LogActivity, extract_log_activity
@@ -39,10 +40,7 @@ class Observations(ObjectGraph):
 
     @cached_property
     def _lines_by_pod(self) -> dict[tuple[str, str], list[WorkloadLogLine]]:
-        index: dict[tuple[str, str], list[WorkloadLogLine]] = defaultdict(list)
-        for line in self.lines:
-            index[(line.namespace, line.pod)].append(line)
-        return index
+        return group_items(self.lines, lambda line: (line.namespace, line.pod))
 
     def list_pod_log_lines(self, pod: ObjectRef) -> list[WorkloadLogLine]:
         return self._lines_by_pod.get((pod.namespace, pod.name), [])

@@ -11,6 +11,7 @@ from dataclasses import dataclass
 
 from interlock.core.clusters.objects import KubeObject, ObjectRef
 from interlock.core.clusters.rules.ingresses import list_service_routes
+from interlock.core.formats.mappings import group_items
 from interlock.core.text.linear_regex import compile_linear
 
 _CONTROLLER_PATTERN = compile_linear(r"ingress")
@@ -41,9 +42,7 @@ class Routes:
         self._service_by_upstream = {
             f"{route.service.namespace}-{route.service.name}-{route.port}": route.service for route in routes
         }
-        self._routes_by_host: dict[str, list[Route]] = {}
-        for route in routes:
-            self._routes_by_host.setdefault(route.host, []).append(route)
+        self._routes_by_host = group_items(routes, lambda route: route.host)
 
     def find_route_for_logged_request(self, text: str) -> Route | None:
         """Return the route that handles the request in a log line, or None.

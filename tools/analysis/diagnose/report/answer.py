@@ -18,11 +18,12 @@ from interlock.core.clock import format_time
 from interlock.core.errors import InterlockError
 from interlock.core.evidence.gaps import format_unread
 from interlock.core.evidence.model import Evidence, QueryLocator
+from interlock.core.formats.mappings import group_items
 from interlock.core.text.wording import format_count, join_first_names
 from interlock.tools.analysis.diagnose.engine import CheckedDiagnosis
 from interlock.tools.analysis.diagnose.findings.workload_state import list_current_serving_pods
 from interlock.tools.analysis.diagnose.inputs.context import DiagnosisContext
-from interlock.tools.analysis.diagnose.model import Claim, Finding, Moment
+from interlock.tools.analysis.diagnose.model import Finding, Moment
 from interlock.tools.analysis.diagnose.problem import Problem
 from interlock.tools.analysis.diagnose.report.all_clear import list_unjudged_conditions
 from interlock.tools.analysis.diagnose.report.changes import (
@@ -316,16 +317,15 @@ def _iter_report_lines(
     diagnosed: CheckedDiagnosis, verdict: Diagnosis, sentences: Sequence[str]
 ) -> Iterator[str]:
     """Yield the report, one statement per line. The report contains every claim word for word."""
-    claims: dict[str, Claim] = {claim.text: claim for claim in verdict.claims}
-    yield from claims
+    yield from dict.fromkeys(claim.text for claim in verdict.claims)
     yield from sentences
     for moment in verdict.timeline:
         yield f"{format_time(moment.at)} {moment.statement.text}"
     for finding in diagnosed.side_findings[:20]:
         yield f"also seen: {finding.headline.text}"
-    for check_result in diagnosed.check_results:
-        if outcome := _summarize_findings(check_result.findings):
-            yield f"checked {check_result.check}: {outcome}"
+    for check, findings in group_items(diagnosed.findings, lambda finding: finding.check).items():
+        if outcome := _summarize_findings(findings):
+            yield f"checked {check}: {outcome}"
 
 
 def _summarize_findings(findings: Sequence[Finding]) -> str:

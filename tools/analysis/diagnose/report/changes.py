@@ -90,18 +90,8 @@ def read_change_timeline(context: DiagnosisContext, focus: Focus) -> Timeline | 
 
 def format_timeline_lines(timeline: Timeline | None) -> list[str]:
     """Format the first timeline entries for the report. Entries for the creation of objects are omitted."""
-    entries = (
-        [
-            timeline_entry
-            for timeline_entry in timeline.entries
-            if not (timeline_entry.change and timeline_entry.change.kind == "creation")
-        ]
-        if timeline
-        else []
-    )
-    if timeline is None or not entries:
+    if timeline is None:
         return []
-    return [
-        f"changes, {timeline.order_description}:",
-        *(line for timeline_entry in entries[:_MAX_REPORT_ENTRIES] for line in timeline_entry.lines),
-    ]
+    entries = [entry for entry in timeline.entries if not (entry.change and entry.change.kind == "creation")]
+    lines = [line for entry in entries[:_MAX_REPORT_ENTRIES] for line in entry.lines]
+    return [f"changes, {timeline.order_description}:", *lines] if entries else []

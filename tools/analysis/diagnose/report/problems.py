@@ -149,12 +149,9 @@ def _get_traced_cause(problem: Problem) -> Cause | None:
     Return None unless the origin of the cause is known.
     """
     cause = problem.cause
-    has_known_origin = cause is not None and (cause.origin or cause.signed)
-    return (
-        cause.model_copy(update={"certainty": "likely", "edge": "address"})
-        if cause and has_known_origin
-        else None
-    )
+    if cause is None or not (cause.origin or cause.signed):
+        return None
+    return cause.model_copy(update={"certainty": "likely", "edge": "address"})
 
 
 def get_reported_subject(finding: Finding) -> ObjectRef:

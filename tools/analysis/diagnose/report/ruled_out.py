@@ -38,10 +38,9 @@ def list_ruled_out_causes(context: DiagnosisContext, diagnosed: CheckedDiagnosis
 def describe_passed_checks(context: DiagnosisContext, diagnosed: CheckedDiagnosis) -> Iterator[str]:
     """Yield one sentence about all checks without a finding, unless they had nothing to read."""
     if not context.is_target_missing and (context.pods or context.lines):
-        passed_count = sum(not check_result.findings for check_result in diagnosed.check_results)
         counts = {"pod": len(context.pods), "event": len(context.events), "log line": len(context.lines)}
         sources = ", ".join(format_count(count, noun) for noun, count in counts.items())
-        yield f"{passed_count} checks found nothing in what was read: {sources}"
+        yield f"{diagnosed.passed_check_count} checks found nothing in what was read: {sources}"
 
 
 def _describe_passed_pod_checks(context: DiagnosisContext, diagnosed: CheckedDiagnosis) -> Iterator[str]:

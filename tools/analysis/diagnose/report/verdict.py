@@ -105,9 +105,8 @@ def _mark_verdict_as_healthy(verdict: Diagnosis) -> Diagnosis:
 def _build_verdict_from_findings(context: DiagnosisContext, diagnosed: CheckedDiagnosis) -> Diagnosis:
     if diagnosed.chains and diagnosed.chains[0].root.part != "effect":
         return _build_active_problem_verdict(context, diagnosed)
-    healthy_verdict = _build_healthy_or_recovered_verdict(context, diagnosed)
-    if healthy_verdict:
-        return healthy_verdict
+    if _can_report_healthy(context, diagnosed):
+        return _build_healthy_or_recovered_verdict(context, diagnosed)
     return _build_unknown_cause_verdict(context, diagnosed)
 
 
@@ -116,10 +115,7 @@ def _build_verdict_from_findings(context: DiagnosisContext, diagnosed: CheckedDi
 
 def _build_active_problem_verdict(context: DiagnosisContext, diagnosed: CheckedDiagnosis) -> Diagnosis:
     main_chain, *other_chains = diagnosed.chains
-    claims = [
-        *_iter_chain_claims(main_chain),
-        *(claim for chain in other_chains for claim in _iter_chain_claims(chain)),
-    ]
+    claims = [claim for chain in diagnosed.chains for claim in _iter_chain_claims(chain)]
     problems = tuple(build_problem_from_chain(context, chain, diagnosed.edges) for chain in diagnosed.chains)
     likely_links = find_probable_downstream_links(main_chain.root, diagnosed.edges)
     context_statements = list(_describe_likely_causes(likely_links))
@@ -206,11 +202,7 @@ def _rate_confidence(chain: Chain, problem: Problem, likely_links: Sequence[Caus
 # -- healthy or recovered -----------------------------------------------------------------------------------
 
 
-def _build_healthy_or_recovered_verdict(
-    context: DiagnosisContext, diagnosed: CheckedDiagnosis
-) -> Diagnosis | None:
-    if not _can_report_healthy(context, diagnosed):
-        return None
+def _build_healthy_or_recovered_verdict(context: DiagnosisContext, diagnosed: CheckedDiagnosis) -> Diagnosis:
     ended_findings = sorted(
         (finding for finding in diagnosed.inactive_findings if _is_finding_recent(context, finding)),
         key=lambda finding: _rank_finding_for_report(context, finding),
@@ -232,17 +224,13 @@ def _build_healthy_or_recovered_verdict(
     reasons = list(_describe_signs_of_health(context))
     is_uncorroborated = _is_firing_monitor_contradicted(context, diagnosed)
     ruled_out_sentences = list_ruled_out_causes(context, diagnosed)
-    claims = [
-        Claim(statement.text, "context", statement.evidence_calls)
-        for finding in reported_findings
-        for statement in (finding.headline, *finding.details[:2])
+    statements = [
+        statement for finding in reported_findings for statement in (finding.headline, *finding.details[:2])
     ]
-    claims += [Claim(statement.text, "context", statement.evidence_calls) for statement in reasons]
+    statements += reasons
     if is_uncorroborated:
-        firing_headlines = [chain.root.headline for chain in diagnosed.chains]
-        claims += [
-            Claim(statement.text, "context", statement.evidence_calls) for statement in firing_headlines
-        ]
+        statements += [chain.root.headline for chain in diagnosed.chains]
+    claims = [Claim(statement.text, "context", statement.evidence_calls) for statement in statements]
     chain_texts = [claim.text for claim in claims]
     claims += [
         Claim(f"not in this scope: {finding.headline.text}", "context")

@@ -111,7 +111,7 @@ def choose_chain_remedies(context: DiagnosisContext, chain: Chain) -> tuple[Reme
     if stops_all_pods and root.check in select_check_ids(Trait.FIX_REPLACES_PODS):
         caution = "at a time when it may stop, because a rollout stops every pod that serves"
         return tuple(
-            _replace_remedy_summary(remedy, f"{remedy.summary} {caution}") for remedy in root_remedies
+            remedy.model_copy(update={"summary": f"{remedy.summary} {caution}"}) for remedy in root_remedies
         )
     return root_remedies
 
@@ -127,10 +127,6 @@ def build_rollback_remedy(workload: ObjectRef, revision: int | None, summary: st
         kind=RemedyKind.ROLLBACK, target=workload, summary=summary, action="rollout-undo",
         arguments={"kind": workload.kind, "namespace": workload.namespace, "name": workload.name, "revision": revision},
     )  # fmt: skip
-
-
-def _replace_remedy_summary(remedy: Remedy, summary: str) -> Remedy:
-    return remedy.model_copy(update={"summary": summary})
 
 
 def _suggest_restoring_setting(context: DiagnosisContext, root: Finding) -> str:

@@ -93,4 +93,4 @@ def _merge_finding_group(context: DiagnosisContext, findings: list[Finding]) -> 
     other_pods_statement = Statement(
         f"The problem is the same in {other_pod_names}{omitted_suffix}: {len(pods)} pods of {representative.workload} in all"
     )
-    return representative.with_details(other_pods_statement).with_facts(pods=str(len(pods)))
+    return representative.with_details(other_pods_statement)

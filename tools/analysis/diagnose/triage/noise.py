@@ -17,6 +17,7 @@ from interlock.core.clusters.objects import ObjectRef
 from interlock.core.text.linear_regex import compile_linear
 from interlock.tools.analysis.diagnose.check import Trait
 from interlock.tools.analysis.diagnose.checks.registry import select_check_ids
+from interlock.tools.analysis.diagnose.findings.usual_errors import find_last_release_time
 from interlock.tools.analysis.diagnose.findings.workload_state import has_all_pods_ready
 from interlock.tools.analysis.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.analysis.diagnose.inputs.log_history import PERSISTENT_ERROR_PATTERN
@@ -262,15 +263,10 @@ def _has_errors_since_release(context: DiagnosisContext, finding: Finding, first
 
     The log of the previous version is gone, so such errors may be new.
     """
-    release_times = sorted(
-        at
-        for replicaset in context.list_workload_replicasets(finding.workload)
-        if (at := replicaset.created_at)
-    )
-    is_soon_after_release = (
-        len(release_times) > 1 and timedelta() <= first_error_at - release_times[-1] <= _POST_RELEASE_WINDOW
-    )
-    return is_soon_after_release and finding.lines[-1].bad
+    released_at = find_last_release_time(context, finding.workload)
+    if released_at is None:
+        return False
+    return timedelta() <= first_error_at - released_at <= _POST_RELEASE_WINDOW and finding.lines[-1].bad
 
 
 def _count_times_between(sorted_times: Sequence[datetime], start: datetime, end: datetime) -> int:

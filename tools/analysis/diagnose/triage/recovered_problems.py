@@ -52,21 +52,13 @@ def find_pod_recovery_moment(context: DiagnosisContext, finding: Finding) -> tup
     It counts only within 15 minutes after the last sign of the problem.
     """
     pod = context.pod_by_ref.get(finding.subject)
-    ready_condition = pod.get_condition("Ready") if pod and pod.ready else None
-    ready_at, last_problem_at = (
-        ready_condition.get_time("lastTransitionTime") if ready_condition else None,
-        finding.until or finding.since,
-    )
-    is_soon_after = (
-        ready_at is not None
-        and last_problem_at is not None
-        and timedelta(0) <= ready_at - last_problem_at <= _MAX_READY_DELAY
-    )
-    return (
-        build_condition_timeline_entry(finding.subject, ready_condition)
-        if ready_condition and is_soon_after
-        else ()
-    )
+    if pod is None or not pod.ready:
+        return ()
+    moments = build_condition_timeline_entry(finding.subject, pod.get_condition("Ready"))
+    last_problem_at = finding.until or finding.since
+    if moments and last_problem_at and timedelta(0) <= moments[0].at - last_problem_at <= _MAX_READY_DELAY:
+        return moments
+    return ()
 
 
 def _find_problem_end_time(context: DiagnosisContext, finding: Finding) -> datetime | None:

@@ -9,6 +9,7 @@ from posixpath import basename
 from interlock.core.assessment.cluster import ClusterChange, has_same_group
 from interlock.core.assessment.live_objects import LiveObjects, Objects
 from interlock.core.clusters.objects import KubeObject, ObjectRef, build_ref
+from interlock.core.formats.mappings import group_items
 from interlock.core.formats.placeholders import is_known
 from interlock.tools.iac.drafts.preview.release_moves import is_cluster_scoped
 from interlock.tools.iac.drafts.preview.units import UnitComparison
@@ -89,9 +90,7 @@ def split_rival_units(units: Sequence[PlacedUnit]) -> list[list[PlacedUnit]]:
 
 
 def group_by_environment(units: Sequence[PlacedUnit]) -> list[list[PlacedUnit]]:
-    groups: dict[str, list[PlacedUnit]] = {}
-    for unit in units:
-        groups.setdefault(unit.environment, []).append(unit)
+    groups = group_items(units, lambda unit: unit.environment)
     return list(groups.values())
 
 

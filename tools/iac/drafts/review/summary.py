@@ -6,6 +6,7 @@ import re
 from collections.abc import Iterable, Sequence
 
 from interlock.core.drafts.preview import ChangePreview, Difference, UnitEffect
+from interlock.core.formats.mappings import group_items
 from interlock.core.text.wording import format_count, format_name_list, join_first_names
 from interlock.tools.iac.drafts.preview.differences import is_input, remove_indexes
 from interlock.tools.iac.drafts.preview.terraform_unknowns import CHANGED_INPUTS
@@ -77,9 +78,7 @@ def _select_main_differences(effect: UnitEffect) -> list[Difference]:
 
 def _group_alike_places(effects: Sequence[UnitEffect]) -> list[list[UnitEffect]]:
     """Join the places in which the same fields change. Those that lose something come first."""
-    effects_by_place: dict[str, list[UnitEffect]] = {}
-    for effect in effects:
-        effects_by_place.setdefault(_name_place(effect), []).append(effect)
+    effects_by_place = group_items(effects, _name_place)
     groups: dict[frozenset[tuple[str, str, bool]], list[UnitEffect]] = {}
     for own_effects in effects_by_place.values():
         differences = _collect_differences(own_effects)

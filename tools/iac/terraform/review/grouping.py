@@ -6,6 +6,7 @@ from collections.abc import Callable, Hashable, Iterable
 from dataclasses import dataclass
 from typing import TypeVar
 
+from interlock.core.formats.mappings import group_items
 from interlock.tools.iac.terraform.plan.changes import strip_instance_keys
 from interlock.tools.iac.terraform.review.model import ReviewedChange, ReviewFinding
 
@@ -78,7 +79,5 @@ def format_address_with_count(address: str, count: int) -> str:
 
 
 def _group_by_key(elements: Iterable[T], key: Callable[[T], Hashable]) -> list[list[T]]:
-    groups: dict[Hashable, list[T]] = {}
-    for element in elements:
-        groups.setdefault(key(element), []).append(element)
+    groups = group_items(elements, key)
     return list(groups.values())

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import ssl
-from collections import defaultdict
 from collections.abc import Iterator
 from contextlib import closing, contextmanager
 from datetime import UTC
@@ -13,6 +12,7 @@ from interlock.core.cancellation import raise_if_stopped
 from interlock.core.connections.tls import create_tls_context
 from interlock.core.errors import Unreachable
 from interlock.core.extensions.extras import require_extra_for_import
+from interlock.core.formats.mappings import group_items
 from interlock.tools.sources.databases.sessions import ACTIVE, IDLE, IDLE_IN_TRANSACTION, Session
 from interlock.tools.sources.databases.settings import DatabaseSettings
 from interlock.tools.sources.databases.sql_snapshot import Replica, SqlSnapshot, StatementCost
@@ -239,13 +239,11 @@ def _build_session(row: Row, transaction: Row | None) -> Session:
 
 def _iter_metadata_lock_waits(locks: list[Row]) -> Iterator[Row]:
     """Yield who waits for whom on a table. The server lists these locks, but not their conflicts."""
-    locks_by_table: dict[str, list[Row]] = defaultdict(list)
-    for lock in locks:
-        locks_by_table[lock["name"]].append(lock)
+    locks_by_table = group_items(locks, lambda lock: lock["name"])
     for pending_lock in (lock for lock in locks if lock["lock_status"] == "PENDING"):
         rivals = [
             lock
-            for lock in locks_by_table[pending_lock["name"]]
+            for lock in locks_by_table.get(pending_lock["name"], ())
             if lock["id"] != pending_lock["id"]
             and _are_locks_in_conflict(pending_lock["lock_type"], lock["lock_type"])
         ]
