@@ -87,32 +87,27 @@ class Mirror:
     is_stale: bool = False
 
 
-def open_page_mirror(source: RemoteSourceConfig, cache_dir: Path, *, fetch: bool) -> Mirror:
-    """Return the mirrored pages of a remote source, fetching them first if necessary.
+def open_page_mirror(source: RemoteSourceConfig, cache_dir: Path) -> Mirror:
+    """Fetch the changes of a remote source, and return its mirrored pages.
 
-    Pages are stored in `cache_dir` between runs. `fetch` says whether to check for updates when a complete
-    mirror already exists.
+    Pages are stored in `cache_dir` between runs.
 
     If nothing is stored yet, raises BadInput if the reader or its settings cannot be used, and Unreachable if
     the source cannot be read. Otherwise these failures are reported in the result's `problems`. Raises
     StoreFailed if the pages cannot be stored.
     """
     mirror_dir = build_mirror_dir_path(source, cache_dir)
-    sync_report = Mirror(())
-    # A read-only caller does not wait for another's fetch.
-    if fetch or not (mirror_dir / _COMPLETE_MARKER_FILE).exists():
-        try:
-            mirror_dir.mkdir(parents=True, exist_ok=True, mode=0o700)
-            with build_file_lock(mirror_dir / "lock"):
-                has_stored_state = (mirror_dir / _STATE_FILE).is_file()
-                if fetch or not (mirror_dir / _COMPLETE_MARKER_FILE).exists():
-                    sync_report = _sync_mirror_and_report_problems(
-                        source, mirror_dir, has_stored_state=has_stored_state
-                    )
-        except OSError as error:
-            raise StoreFailed(
-                f"no pages of {source.label} can be stored in {mirror_dir.parent}: {error.strerror}"
-            ) from None
+    try:
+        mirror_dir.mkdir(parents=True, exist_ok=True, mode=0o700)
+        with build_file_lock(mirror_dir / "lock"):
+            has_stored_state = (mirror_dir / _STATE_FILE).is_file()
+            sync_report = _sync_mirror_and_report_problems(
+                source, mirror_dir, has_stored_state=has_stored_state
+            )
+    except OSError as error:
+        raise StoreFailed(
+            f"no pages of {source.label} can be stored in {mirror_dir.parent}: {error.strerror}"
+        ) from None
     return replace(sync_report, shelves=_list_audience_folders(mirror_dir))
 
 

@@ -207,7 +207,7 @@ class PageCopy(LocalCopy):
 
     def _download(self) -> FetchRecord:
         self.directory.chmod(0o700)  # the pages are stored unredacted
-        pages = mirror.open_page_mirror(self._remote, self._cache_dir, fetch=True)
+        pages = mirror.open_page_mirror(self._remote, self._cache_dir)
         return FetchRecord(
             has_failed=pages.is_stale,
             problems=tuple(pages.problems),

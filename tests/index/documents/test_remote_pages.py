@@ -323,8 +323,6 @@ def test_a_class_that_is_no_reader_is_refused(tmp_path: Path) -> None:
     from interlock.index.documents.model import RemoteSourceConfig
 
     with pytest.raises(BadInput, match="is no reader"):
-        open_page_mirror(RemoteSourceConfig("os.path.Path", label="x"), tmp_path, fetch=True)
+        open_page_mirror(RemoteSourceConfig("os.path.Path", label="x"), tmp_path)
     with pytest.raises((BadInput, Unreachable)):
-        open_page_mirror(
-            RemoteSourceConfig("llama_index.readers.nothing.Nothing", label="x"), tmp_path, fetch=True
-        )
+        open_page_mirror(RemoteSourceConfig("llama_index.readers.nothing.Nothing", label="x"), tmp_path)

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from dataclasses import dataclass
+from itertools import chain
 
 from interlock.core.cancellation import map_in_threads
 from interlock.core.errors import BadInput
@@ -164,15 +165,8 @@ def find_commit(forge: Forge, hash_prefix: str) -> Commit | None:
         lambda: map_in_threads(search_repository, forge.settings.repositories, MAX_PARALLEL_READS),
         10 * MINUTE_SECONDS,
     )
-    commit = next(
-        (
-            candidate
-            for commits in commits_per_repository
-            for candidate in commits
-            if candidate.sha.startswith(hash_prefix)
-        ),
-        None,
-    )
+    commits = chain.from_iterable(commits_per_repository)
+    commit = next((candidate for candidate in commits if candidate.sha.startswith(hash_prefix)), None)
     return attach_pull_request(forge, commit.model_copy(update={"source": forge.name})) if commit else None
 
 

@@ -61,15 +61,8 @@ def find_failed_platform_runs(time_budget: PlatformTimeBudget, job_names: Collec
     def fetch_runs_within_budget(platform: Platform) -> list[Run]:
         return time_budget.read_within_budget(platform, "runs", lambda: fetch_runs(platform)) or []
 
-    platforms = (
-        [
-            candidate
-            for candidate in time_budget.platforms.find_platforms_providing("runs")
-            if not isinstance(candidate, Forge)
-        ]
-        if job_names
-        else []
-    )
+    run_platforms = time_budget.platforms.find_platforms_providing("runs") if job_names else []
+    platforms = [platform for platform in run_platforms if not isinstance(platform, Forge)]
     return [
         run
         for runs in map_in_threads(fetch_runs_within_budget, platforms, MAX_PARALLEL_READS)

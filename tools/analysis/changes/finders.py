@@ -14,7 +14,7 @@ from typing import Literal
 from interlock.core.cancellation import map_in_threads
 from interlock.core.clusters.history_records import RESOURCE_BY_VERSIONED_KIND
 from interlock.core.clusters.object_diff import TextChange
-from interlock.core.clusters.objects import KubeObject, ObjectRef
+from interlock.core.clusters.objects import KubeObject, ObjectRef, build_ref
 from interlock.core.clusters.prefetch import prefetch_lists
 from interlock.core.clusters.reader import ClusterReads
 from interlock.core.clusters.revisions import (
@@ -193,11 +193,7 @@ class ChangeReader:
             for kind in CREATION_RESOURCES
             for kube_object in self.list_objects(kind, in_full=kind != "secrets")
         )
-        return [
-            kube_object
-            for kube_object in all_objects
-            if self.is_target(ObjectRef(kube_object.kind, kube_object.namespace, kube_object.name))
-        ]
+        return [kube_object for kube_object in all_objects if self.is_target(build_ref(kube_object))]
 
 
 def prefetch_change_lists(cluster: ClusterReads, namespaces: Sequence[str]) -> None:
@@ -335,14 +331,8 @@ def _find_rollback_time(
     its own fields.
     """
     if owner.kind == "Deployment":
-        deployment = next(
-            (
-                candidate
-                for candidate in reader.list_objects("deployments.apps")
-                if str(candidate) == str(owner)
-            ),
-            None,
-        )
+        deployments = reader.list_objects("deployments.apps")
+        deployment = next((candidate for candidate in deployments if str(candidate) == str(owner)), None)
         return _find_deployment_rollback_time(reader, deployment, previous) if deployment else None
     # StatefulSet pods are labelled with the revision's name, DaemonSet pods with its hash.
     hashes = (revision.holder.name, revision.holder.labels.get(_REVISION_HASH_LABEL, ""))
@@ -379,14 +369,8 @@ def _format_template_differences(differences: Sequence[TextChange]) -> str:
 
 
 def _find_scalings(reader: ChangeReader) -> Iterator[Change]:
-    yield from filter(
-        None,
-        (
-            find_last_manual_scaling(workload)
-            for kind in SCALABLE_RESOURCES
-            for workload in reader.list_objects(kind)
-        ),
-    )
+    for kind in SCALABLE_RESOURCES:
+        yield from filter(None, map(find_last_manual_scaling, reader.list_objects(kind)))
     autoscaler_scalings = list(_find_autoscaler_scalings(reader))
     yield from autoscaler_scalings
     if reader.target_refs is not None and not reader.namespace:  # only nodes were requested
@@ -502,12 +486,9 @@ def _find_autoscaler_scalings(reader: ChangeReader) -> Iterator[Change]:
 
 
 def _find_object_creations(reader: ChangeReader) -> Iterator[Change]:
-    kinds = [
-        candidate_kind
-        for candidate_kind in CREATION_RESOURCES
-        if not (reader.namespace and candidate_kind in ("namespaces", "nodes"))
-    ]
-    for kind in kinds:
+    for kind in CREATION_RESOURCES:
+        if reader.namespace and kind in ("namespaces", "nodes"):
+            continue
         yield from (
             build_change("creation", kube_object, kube_object.created_at, "created")
             for kube_object in reader.list_objects(kind, in_full=False)
@@ -530,14 +511,8 @@ def _is_scheduled_run(job: KubeObject) -> bool:
 
 
 def _find_object_edits(reader: ChangeReader) -> Iterator[Change]:
-    yield from filter(
-        None,
-        (
-            find_last_edit(kube_object)
-            for kind in EDIT_RESOURCES
-            for kube_object in reader.list_objects(kind, in_full=False)
-        ),
-    )
+    for kind in EDIT_RESOURCES:
+        yield from filter(None, map(find_last_edit, reader.list_objects(kind, in_full=False)))
 
 
 def _fill_in_new_values(cluster: ClusterReads, changes: Sequence[Change]) -> Iterator[Change]:

@@ -295,15 +295,8 @@ def update_entry_origin(entry: TimelineEntry, **origin_fields: object) -> Timeli
 
 
 def _fetch_pull_requests_for_commits(forge: Forge, commits: Sequence[Commit]) -> dict[Commit, Commit]:
-    return dict(
-        zip(
-            commits,
-            map_in_threads(
-                lambda commit: git.attach_pull_request(forge, commit), commits, git.MAX_PARALLEL_READS
-            ),
-            strict=True,
-        )
-    )
+    linked_commits = map_in_threads(partial(git.attach_pull_request, forge), commits, git.MAX_PARALLEL_READS)
+    return dict(zip(commits, linked_commits, strict=True))
 
 
 def _build_sync_provenance(application: Application, sync: Sync, commits: Commits) -> Provenance:

@@ -87,11 +87,8 @@ def _read_workload_revisions(
                 reader, REVISION_RESOURCES[kind], workload, is_owned_by_workload
             )
         else:
-            revision_objects = [
-                revision_object
-                for revision_object in reader.list_objects(REVISION_RESOURCES[kind], namespace).objects
-                if is_owned_by_workload(revision_object)
-            ]
+            candidates = reader.list_objects(REVISION_RESOURCES[kind], namespace).objects
+            revision_objects = list(filter(is_owned_by_workload, candidates))
     except (NotServed, Forbidden) as error:
         resource_name = REVISION_RESOURCES[kind].partition(".")[0]
         limits.append(

@@ -68,15 +68,13 @@ def build_plan_provenance(review: Review, planned_at: datetime | None, now: date
     return {"digest": review.digest, "planned_at": planned_at_text, "read_at": format_time(now)}
 
 
-def describe_plan_origin(provenance: JsonView, now: datetime | None = None) -> str:
+def describe_plan_origin(provenance: JsonView) -> str:
     """Return a sentence that gives the age of a pipeline's plan and its pull request and commit.
 
     Return '' if the time is unknown.
     """
-    planned_at, now = (
-        parse_time_or_none(provenance.get_text("planned_at")),
-        now or parse_time_or_none(provenance.get_text("read_at")),
-    )
+    planned_at = parse_time_or_none(provenance.get_text("planned_at"))
+    now = parse_time_or_none(provenance.get_text("read_at"))
     if planned_at is None or now is None:
         return ""
     number, commit = provenance.get_int("pull_request"), provenance.get_text("commit")

@@ -134,10 +134,6 @@ def _build_table_row(kube_object: KubeObject, own_cells: Cells, now: datetime) -
     }
 
 
-def _list_pod_template_images(workload: KubeObject) -> list[JsonValue]:
-    return list(list_container_images(workload.get_child("spec", "template")))
-
-
 def _build_pod_cells(pod: KubeObject) -> Cells:
     status = compute_pod_status(pod)
     return {
@@ -150,7 +146,7 @@ def _build_pod_cells(pod: KubeObject) -> Cells:
 
 
 def _build_image_cells(workload: KubeObject) -> Cells:
-    return {"images": _list_pod_template_images(workload)}
+    return {"images": list(list_container_images(workload.get_child("spec", "template")))}
 
 
 def _build_replica_set_cells(replica_set: KubeObject) -> Cells:
@@ -160,14 +156,14 @@ def _build_replica_set_cells(replica_set: KubeObject) -> Cells:
         "ready": f"{replica_set.get_int('status', 'readyReplicas') or 0}/{1 if desired is None else desired}",
         "revision": replica_set.annotations.get("deployment.kubernetes.io/revision"),
         "owner": f"{owner[0]}/{owner[1]}" if owner else None,
-        "images": _list_pod_template_images(replica_set),
+        **_build_image_cells(replica_set),
     }
 
 
 def _build_stateful_set_cells(stateful_set: KubeObject) -> Cells:
     return {
         "up-to-date": stateful_set.get_int("status", "updatedReplicas"),
-        "images": _list_pod_template_images(stateful_set),
+        **_build_image_cells(stateful_set),
     }
 
 
@@ -175,7 +171,7 @@ def _build_job_cells(job: KubeObject) -> Cells:
     return {
         "status": get_job_status(job),
         "failed": job.get_int("status", "failed") or 0,
-        "images": _list_pod_template_images(job),
+        **_build_image_cells(job),
     }
 
 

@@ -21,7 +21,7 @@ from interlock.core.clusters.transport import build_name_field_selector
 from interlock.core.errors import Forbidden, NotServed
 from interlock.core.evidence.gaps import report_error_gap
 from interlock.tools.sources.kubernetes.features import CONTAINER_SETTING_NAMES
-from interlock.tools.sources.kubernetes.names import suggest_similar_object_names
+from interlock.tools.sources.kubernetes.names import list_readable_metadata, suggest_similar_object_names
 
 WORKLOAD_RESOURCES = ("deployments.apps", "statefulsets.apps", "daemonsets.apps")
 _JOB_AND_POD_RESOURCES = ("cronjobs.batch", "jobs.batch", "pods")
@@ -60,7 +60,6 @@ _RESOURCES_BY_ATTRIBUTE: dict[str, tuple[str, ...]] = {
 _GENERATED_POD_NAME_PATTERN = re.compile(r".-(?:[bcdfghjklmnpqrstvwxz2456789]{5}|0|[1-9]\d{0,3})$")
 _CLOSE_MATCH_RATIO = 0.85
 """Name similarity at which the search for similar names stops. It corresponds to one or two wrong letters."""
-MAX_NAMES_PER_KIND = 2000
 
 
 @dataclass(frozen=True)
@@ -135,10 +134,10 @@ def find_similarly_named_objects(
     """
     candidates: list[KubeObject] = []
     for kind in object_query.candidate_kinds:
-        kind_objects = _list_object_metadata(cluster, kind)
+        kind_objects = list_readable_metadata(cluster, kind)
         candidates += kind_objects
         if any(
-            _compute_name_similarity(object_query.name, kube_object.name) >= _CLOSE_MATCH_RATIO
+            difflib.SequenceMatcher(None, object_query.name, kube_object.name).ratio() >= _CLOSE_MATCH_RATIO
             for kube_object in kind_objects
         ):
             break
@@ -154,7 +153,7 @@ def describe_similar_objects(cluster: ClusterReads, name: str, namespace: str) -
     """Return a limit for an empty result if no workload or pod has the name, but one has a similar name."""
     kinds = (*WORKLOAD_RESOURCES, "pods") if name else ()
     names = [
-        kube_object.name for kind in kinds for kube_object in _list_object_metadata(cluster, kind, namespace)
+        kube_object.name for kind in kinds for kube_object in list_readable_metadata(cluster, kind, namespace)
     ]
     similar_names = [] if name in names else suggest_similar_object_names(name, names)
     return (
@@ -214,14 +213,3 @@ def _list_with_all_namespaces_fallback(
         if not namespace:
             raise
         return cluster.list_objects(kind, field_selector=field_selector)
-
-
-def _list_object_metadata(cluster: ClusterReads, kind: str, namespace: str = "") -> tuple[KubeObject, ...]:
-    try:
-        return cluster.list_metadata(kind, namespace or None, limit=MAX_NAMES_PER_KIND).objects
-    except (NotServed, Forbidden):
-        return ()
-
-
-def _compute_name_similarity(first_name: str, second_name: str) -> float:
-    return difflib.SequenceMatcher(None, first_name, second_name).ratio()

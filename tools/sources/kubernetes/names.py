@@ -80,7 +80,7 @@ def build_object_not_found_error(
     if namespace and (namespace_error := find_missing_namespace_error(cluster, namespace)):
         return namespace_error
     scope = namespace if resource_type.namespaced else None
-    known_names = [kube_object.name for kube_object in _list_object_metadata(cluster, resource_type, scope)]
+    known_names = [known.name for known in list_readable_metadata(cluster, resource_type.full_name, scope)]
     hints = [
         f"{namespace_label} has a {resource_type.kind} {name!r}"
         for namespace_label in _list_other_namespaces_with_name(cluster, resource_type, name, namespace)
@@ -197,13 +197,12 @@ def _find_object_in_any_namespace(
     return listing.objects[0]
 
 
-def _list_object_metadata(
-    cluster: ClusterReads, resource_type: ResourceType, namespace: str | None
+def list_readable_metadata(
+    cluster: ClusterReads, kind: str, namespace: str | None = None
 ) -> tuple[KubeObject, ...]:
+    """Return the objects whose names may serve as suggestions, or none if they cannot be listed."""
     try:
-        return cluster.list_metadata(
-            resource_type.full_name, namespace or None, limit=_MAX_LISTED_NAMES
-        ).objects
+        return cluster.list_metadata(kind, namespace or None, limit=_MAX_LISTED_NAMES).objects
     except (Forbidden, NotServed):
         return ()
 

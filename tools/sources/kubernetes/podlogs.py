@@ -226,15 +226,10 @@ def _fetch_log_tail(cluster: ClusterReads, log_query: PodLogQuery, tail: int) ->
     except BadInput as error:
         # The kubelet responds with 400 if there is no previous run or the container has not started. The
         # request itself was valid.
-        raise NotFound(f"no log: {error.message}", hint=_build_missing_log_hint(log_query)) from None
-
-
-def _build_missing_log_hint(log_query: PodLogQuery) -> str:
-    return (
-        "try previous=false"
-        if log_query.previous
-        else "kubernetes_events on the pod says why it has not started"
-    )
+        hint = "kubernetes_events on the pod says why it has not started"
+        raise NotFound(
+            f"no log: {error.message}", hint="try previous=false" if log_query.previous else hint
+        ) from None
 
 
 def _parse_log_line(number: int, line: str) -> PodLogLine:

@@ -218,11 +218,7 @@ def _build_query_data_with_rows(
             namespace=match.kube_object.namespace or "",
             name=match.kube_object.name,
             owner=str(match.attributes.get("owner") or ""),
-            cells={
-                key: value
-                for key in _ROW_ATTRIBUTES
-                if (value := match.attributes.get(key)) not in (None, [], "")
-            },
+            cells=_select_row_cells(match),
             line=line,
             created=str(match.attributes.get("created") or ""),
         )
@@ -284,12 +280,14 @@ def _get_numeric_attribute(object_attributes: Attributes, attribute: str) -> flo
     return float(value) if isinstance(value, int | float) and not isinstance(value, bool) else None
 
 
+def _select_row_cells(match: MatchedObject) -> Attributes:
+    return {
+        key: value for key in _ROW_ATTRIBUTES if (value := match.attributes.get(key)) not in (None, [], "")
+    }
+
+
 def _format_matched_object_line(match: MatchedObject) -> str:
-    cells = [
-        f"{key} {format_attribute_value(value)}"
-        for key in _ROW_ATTRIBUTES
-        if (value := match.attributes.get(key)) not in (None, [], "")
-    ]
+    cells = [f"{key} {format_attribute_value(value)}" for key, value in _select_row_cells(match).items()]
     quota_usages = match.attributes.get("used")
     cells += [f"used {usage}" for usage in quota_usages] if isinstance(quota_usages, list) else []
     return f"{match.kube_object.kind} {match.qualified_name}{': ' if cells else ''}{', '.join(cells)}"

@@ -14,7 +14,10 @@ from interlock.core.evidence.model import QueryLocator
 from interlock.core.formats.json_view import JsonView
 from interlock.core.text.wording import format_count, truncate_words_with_ellipsis
 from interlock.tools.sources.kubernetes.eventlines import KubeEvent, list_events
-from interlock.tools.sources.kubernetes.names import find_missing_namespace_error, find_object
+from interlock.tools.sources.kubernetes.names import (
+    find_object,
+    require_namespace,
+)
 from interlock.tools.sources.kubernetes.related.catalogue import Catalogue, is_custom_object
 from interlock.tools.sources.kubernetes.related.conditions import (
     GATEWAY_API_GROUP,
@@ -100,8 +103,8 @@ class RelatedObjects(TypedTool[RelatedArgs, RelatedReport]):
         start = find_object(cluster, args.kind, args.name, args.namespace) if args.name else None
         kind = cluster.discovery.resolve_resource_type(args.kind) if args.kind else None
         catalogue = Catalogue(cluster, start.namespace if start else args.namespace)
-        if not start and args.namespace and (error := find_missing_namespace_error(cluster, args.namespace)):
-            raise error
+        if not start:
+            require_namespace(cluster, args.namespace)
         hints = [kind.full_name if kind else "", *(_iter_kind_hints(start) if start else ())]
         catalogue.load_custom_objects(hints)
         starts = [start] if start else _select_start_objects(catalogue, kind.kind if kind else "")

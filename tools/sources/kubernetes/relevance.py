@@ -88,7 +88,6 @@ class Relevance:
         holder_count = len(set(holders))
         self._term_groups: list[frozenset[str]] = []
         self._weights: list[float] = []
-        self.common_term_groups: list[frozenset[str]] = []
         for group in groups:
             matching_indexes = [
                 index
@@ -100,7 +99,6 @@ class Relevance:
                 holder_count >= _MIN_HOLDERS_FOR_COMMON_WORDS
                 and matching_holder_count > holder_count * _MAX_HOLDER_SHARE
             ):
-                self.common_term_groups.append(group)
                 continue
             self._term_groups.append(group)
             self._weights.append(math.log(1 + len(texts) / (1 + len(matching_indexes))))

@@ -7,7 +7,6 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Callable, Iterator, Sequence
-from dataclasses import dataclass
 
 from pydantic import Field, JsonValue
 
@@ -21,9 +20,9 @@ from interlock.core.evidence.model import QueryLocator
 from interlock.core.formats.json_view import view_json
 from interlock.core.formats.mappings import group_items
 from interlock.tools.sources.kubernetes.columns import list_node_pressure_conditions
-from interlock.tools.sources.kubernetes.eventlines import KubeEvent, list_events
+from interlock.tools.sources.kubernetes.eventlines import list_events
 from interlock.tools.sources.kubernetes.names import (
-    find_missing_namespace_error,
+    require_namespace,
 )
 from interlock.tools.sources.kubernetes.select import PARTIAL_COUNT_SUFFIX
 from interlock.tools.tool import Args, Context, Result, Tool
@@ -67,17 +66,15 @@ class KubernetesSummary(Tool[SummaryArgs]):
     def run(self, args: SummaryArgs, context: Context) -> Result:
         """Count the objects of the namespace or cluster and return the statements as a report."""
         cluster = context.get_cluster_reader(args.cluster)
-        if args.namespace and (not_found_error := find_missing_namespace_error(cluster, args.namespace)):
-            raise not_found_error
-        cluster_overview = build_cluster_overview(cluster, args.namespace)
-        lines: list[JsonValue] = list(cluster_overview.lines)
+        require_namespace(cluster, args.namespace)
+        lines, limits = build_cluster_overview(cluster, args.namespace)
         scope = f"namespace {args.namespace}" if args.namespace else "all namespaces"
         return Result(
             kind="report",
             subject=f"Namespace {args.namespace}" if args.namespace else "",
-            data={"about": scope, "lines": lines},
+            data={"about": scope, "lines": [*lines]},
             locators=(QueryLocator(system="kubernetes", query=f"summary of {scope}"),),
-            limits=cluster_overview.limits,
+            limits=limits,
             summary=f"{len(lines)} statements",
         )
 
@@ -93,15 +90,7 @@ class KubernetesSummary(Tool[SummaryArgs]):
 TOOL = KubernetesSummary()
 
 
-@dataclass(frozen=True)
-class Overview:
-    """The statements of a summary, and notes on anything that could not be read."""
-
-    lines: tuple[str, ...]
-    limits: tuple[str, ...]
-
-
-def build_cluster_overview(cluster: ClusterReads, namespace: str) -> Overview:
+def build_cluster_overview(cluster: ClusterReads, namespace: str) -> tuple[list[str], tuple[str, ...]]:
     """Count objects by kind, pods by status and Warning events by reason, and list the objects that are not
     ready.
 
@@ -112,14 +101,10 @@ def build_cluster_overview(cluster: ClusterReads, namespace: str) -> Overview:
     reader = _OverviewReader(cluster, namespace)
     pods = reader.list_objects("pods")
     objects_by_kind = {kind: reader.list_objects(kind) for kind in COUNTED_KINDS}
-    lines = (
-        [
-            *_describe_pod_statuses(reader.format_count_scope(scope, "pods"), pods or ()),
-            *_describe_pod_counts_by_namespace(pods or ()),
-        ]
-        if pods is not None
-        else []
-    )
+    lines: list[str] = []
+    if pods is not None:
+        lines += _describe_pod_statuses(reader.format_count_scope(scope, "pods"), pods)
+        lines += _describe_pod_counts_by_namespace(pods)
     lines += [
         f"{reader.format_count_scope(scope, kind)}: {len(kind_objects)} {_strip_api_group(kind)}"
         for kind, kind_objects in objects_by_kind.items()
@@ -137,7 +122,7 @@ def build_cluster_overview(cluster: ClusterReads, namespace: str) -> Overview:
     lines += _describe_warning_events(scope, cluster, namespace, limits)
     if not namespace:
         lines += _describe_node_health(reader.list_objects("nodes"), limits)
-    return Overview(tuple(lines), (*reader.describe_unserved_kinds(), *limits))
+    return lines, (*reader.describe_unserved_kinds(), *limits)
 
 
 class _OverviewReader:
@@ -256,13 +241,9 @@ def _describe_warning_events(
         limits.append(f"only {len(events)} events were read")
     warnings = [event for event in events if event.type != "Normal"]
     yield f"{scope}: {len(warnings)} Warning events"
-    for reason, group in sorted(_group_events_by_reason(warnings).items()):
+    for reason, group in sorted(group_items(warnings, lambda event: event.reason or "-").items()):
         occurrence_count = sum(event.count for event in group)
         yield f"{scope}: {len(group)} Warning events with reason {reason}, seen {occurrence_count} times"
-
-
-def _group_events_by_reason(events: Sequence[KubeEvent]) -> dict[str, list[KubeEvent]]:
-    return group_items(events, lambda event: event.reason or "-")
 
 
 def _describe_node_health(nodes: tuple[KubeObject, ...] | None, limits: list[str]) -> list[str]:

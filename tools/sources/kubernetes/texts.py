@@ -97,14 +97,8 @@ def extract_secret_references(workload: KubeObject) -> Iterator[TextStatement]:
 
 
 def _build_setting_statement(subject: str, key: str, value: str, workload: str) -> TextStatement:
-    return TextStatement(
-        "setting",
-        subject,
-        f"{key} = {_collapse_and_truncate_text(value)}",
-        workload,
-        key=key,
-        value=_collapse_and_truncate_text(value),
-    )
+    value = _collapse_and_truncate_text(value)
+    return TextStatement("setting", subject, f"{key} = {value}", workload, key=key, value=value)
 
 
 def _extract_command_line_settings(arguments: Sequence[str], workload: str) -> Iterator[TextStatement]:
@@ -149,15 +143,8 @@ def extract_config_map_statements(
         if len(lines) <= 1:
             yield _build_setting_statement(subject, key, value, workload)
             continue
-        for line in lines[:MAX_VALUE_LINES]:
-            yield TextStatement(
-                "setting",
-                subject,
-                f"{key}: {_collapse_and_truncate_text(line)}",
-                workload,
-                value=_collapse_and_truncate_text(line),
-                file=key,
-            )
+        for line in map(_collapse_and_truncate_text, lines[:MAX_VALUE_LINES]):
+            yield TextStatement("setting", subject, f"{key}: {line}", workload, value=line, file=key)
 
 
 def extract_labels_and_annotations(kube_object: KubeObject, workload: str) -> Iterator[TextStatement]:
@@ -166,14 +153,9 @@ def extract_labels_and_annotations(kube_object: KubeObject, workload: str) -> It
         category: TextCategory = "label" if section == "labels" else "annotation"
         for key, value in pairs.items():
             if not _GENERATED_KEY_PATTERN.search(key) and key != "pod-template-hash":
-                yield TextStatement(
-                    category,
-                    str(kube_object),
-                    f"{category} {key} = {_collapse_and_truncate_text(value)}",
-                    workload,
-                    key=key,
-                    value=_collapse_and_truncate_text(value),
-                )
+                shown_value = _collapse_and_truncate_text(value)
+                text = f"{category} {key} = {shown_value}"
+                yield TextStatement(category, str(kube_object), text, workload, key=key, value=shown_value)
 
 
 def build_event_statement(event: KubeEvent, workload: str) -> TextStatement:

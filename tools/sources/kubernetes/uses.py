@@ -71,11 +71,7 @@ class KubernetesUses(Tool[UsesArgs]):
             usages = list(_find_referring_objects(cluster, args, namespace, failures))
             referrers += [referrer for referrer, _ in usages]
             is_complete = not any(isinstance(failure, Forbidden) for failure in failures)
-            lines += [
-                _format_usage_headline(
-                    args, namespace, [referrer for referrer, _ in usages], is_complete=is_complete
-                )
-            ]
+            lines.append(_format_usage_headline(args, namespace, len(usages), is_complete=is_complete))
             lines += [
                 f"{referrer} uses {_KIND_NAMES[args.kind]} {namespace}/{args.name} {usage}"
                 for referrer, usage in usages
@@ -100,14 +96,12 @@ class KubernetesUses(Tool[UsesArgs]):
         )
 
 
-def _format_usage_headline(
-    args: UsesArgs, namespace: str, referrers: list[KubeObject], *, is_complete: bool
-) -> str:
+def _format_usage_headline(args: UsesArgs, namespace: str, user_count: int, *, is_complete: bool) -> str:
     object_label, partial_suffix = (
         f"{_KIND_NAMES[args.kind]} {namespace}/{args.name}",
         "" if is_complete else PARTIAL_COUNT_SUFFIX,
     )
-    count = f"is used by {len(referrers)} {args.by}" if referrers else "has no user"
+    count = f"is used by {user_count} {args.by}" if user_count else "has no user"
     kinds = ", ".join(kind.partition(".")[0] for kind in _list_searched_kinds(args))
     return (
         f"{object_label} {count}{partial_suffix}. Searched in its namespace: {kinds}. "

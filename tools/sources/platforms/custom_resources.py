@@ -47,19 +47,10 @@ def _build_phase_run_parser(
         phase_text = status.get_text(phase_field) or (
             "Failed" if status.get_text("jobDeploymentStatus") == "Failed" else ""
         )
-        steps = (
-            JsonView(raw_step)
-            for raw_step in status.get_child("nodes").raw.values()
-            if isinstance(raw_step, dict)
-        )
+        steps = (JsonView(step) for step in status.get_child("nodes").raw.values() if isinstance(step, dict))
+        pod_steps = (step for step in steps if step.get_text("type") == "Pod")
         failed_step = next(
-            (
-                candidate_step
-                for candidate_step in steps
-                if candidate_step.get_text("type") == "Pod"
-                and candidate_step.get_text("phase") in ("Failed", "Error")
-            ),
-            None,
+            (step for step in pod_steps if step.get_text("phase") in ("Failed", "Error")), None
         )
         state = _RUN_STATE_BY_PHASE.get(phase_text.lower(), "unknown")
         return Run(

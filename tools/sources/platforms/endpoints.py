@@ -46,11 +46,8 @@ class PlatformEndpoints(PlatformTool[EndpointsArgs]):
         fetched_endpoints = platforms.query_platforms_in_parallel(
             endpoint_platforms, lambda platform: platform.list_endpoints(args.name)
         )
-        fetched_endpoints = (
-            merge_platform_results([fetched_endpoints, in_cluster.listing])
-            if in_cluster
-            else fetched_endpoints
-        )
+        if in_cluster:
+            fetched_endpoints = merge_platform_results([fetched_endpoints, in_cluster.listing])
         names = platforms.sort_names(endpoint.name for endpoint in fetched_endpoints.items)
         matching_names = set(platforms.match_names(args.name, names))
         endpoints = sorted(

@@ -8,7 +8,7 @@ the responsible one is found by its time. Repeated reverts can hide a sync, whic
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from datetime import datetime, timedelta
 from itertools import permutations
 
@@ -80,16 +80,7 @@ def parse_flux_kustomization(
             if syncs and syncs[-1].failure == ready_condition.get_text("reason")
             else Sync("", at, at)
         )
-        syncs.append(
-            Sync(
-                last_sync.version,
-                last_sync.started_at,
-                last_sync.ended_at,
-                last_sync.sources,
-                failure=message,
-                rejected_objects=rejected_objects,
-            )
-        )
+        syncs.append(replace(last_sync, failure=message, rejected_objects=rejected_objects))
     objects = {
         *iter_inventory_objects(kustomization),
         *_iter_objects_labelled_with_owner(kustomization, KUSTOMIZATIONS, live_objects),

@@ -10,9 +10,10 @@ from collections.abc import Mapping, Sequence
 from contextlib import suppress
 from datetime import UTC, datetime
 
-from interlock.core.clusters.objects import KubeObject, ObjectRef
+from interlock.core.clusters.objects import KubeObject, ObjectRef, build_ref
 from interlock.core.clusters.reader import ClusterReads
 from interlock.core.errors import InterlockError
+from interlock.core.formats.mappings import group_items
 from interlock.tools.sources.platforms.gitops import ASSUMED_APPLY_DURATION, Application, Sync
 from interlock.tools.sources.platforms.shapes import Endpoint, EndpointState
 
@@ -45,14 +46,10 @@ def has_helm_workloads(cluster: ClusterReads) -> bool:
     """
     for kind in ("deployments.apps", "statefulsets.apps"):
         with suppress(InterlockError):
-            if any(
-                map(
-                    get_helm_release_ref,
-                    cluster.list_metadata(
-                        kind, label_selector=_HELM_LABEL_SELECTOR, limit=_MAX_WORKLOADS_CHECKED
-                    ).objects,
-                )
-            ):
+            listing = cluster.list_metadata(
+                kind, label_selector=_HELM_LABEL_SELECTOR, limit=_MAX_WORKLOADS_CHECKED
+            )
+            if any(map(get_helm_release_ref, listing.objects)):
                 return True
     return False
 
@@ -62,15 +59,11 @@ def read_release_revisions(cluster: ClusterReads, namespace: str | None) -> dict
 
     Errors from the cluster are raised to the caller.
     """
-    releases: dict[ObjectRef, list[KubeObject]] = {}
-    records = cluster.list_metadata("secrets", namespace, label_selector="owner=helm").objects
-    for record in sorted(
-        (secret for secret in records if _parse_revision_number(secret)), key=_parse_revision_number
-    ):
-        releases.setdefault(ObjectRef(RELEASE, record.namespace, record.labels.get("name", "")), []).append(
-            record
-        )
-    return releases
+    secrets = cluster.list_metadata("secrets", namespace, label_selector="owner=helm").objects
+    records = sorted(filter(_parse_revision_number, secrets), key=_parse_revision_number)
+    return group_items(
+        records, lambda record: ObjectRef(RELEASE, record.namespace, record.labels.get("name", ""))
+    )
 
 
 def build_release_application(
@@ -86,9 +79,7 @@ def build_release_application(
         if (started_at := record.created_at)
     )  # fmt: skip
     objects = (
-        ObjectRef(live_object.kind, live_object.namespace, live_object.name)
-        for live_object in live_objects
-        if get_helm_release_ref(live_object) == release
+        build_ref(live_object) for live_object in live_objects if get_helm_release_ref(live_object) == release
     )
     return Application(HELM, release, "secrets", frozenset(objects), syncs)
 

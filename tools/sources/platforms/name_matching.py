@@ -18,14 +18,9 @@ NAME_REDACTION: ContextVar[ReadRedaction | None] = ContextVar("name_redaction", 
 """Set by `Platforms` during a read. A plug-in's methods take no redaction."""
 
 
-def split_name_into_stems(name: str) -> list[str]:
-    """Split a name into words and return their stems, in order."""
-    return extract_word_stems(" ".join(_NAME_PART_PATTERN.findall(name)).lower())
-
-
 def build_name_stem_set(name: str) -> frozenset[str]:
     """Return the stems of the words in a name, as a set."""
-    return frozenset(split_name_into_stems(name))
+    return frozenset(extract_word_stems(" ".join(_NAME_PART_PATTERN.findall(name)).lower()))
 
 
 def match_names(query: str, names: Iterable[str]) -> list[str]:

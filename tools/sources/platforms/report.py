@@ -9,7 +9,7 @@ from pydantic import BaseModel, Field, JsonValue
 
 from interlock.core.errors import NotServed
 from interlock.core.evidence.model import Locator
-from interlock.core.formats.json_view import JsonView, view_json
+from interlock.core.formats.json_view import view_json
 from interlock.core.text.wording import format_name_list
 from interlock.tools.sources.platforms.shapes import (
     AliasSeen,
@@ -106,15 +106,11 @@ def render_platform_report(data: JsonValue) -> str:
         for key, record_type in _RECORD_TYPES.items()
         for raw_record in node.get_children(key)
     ]
-    lines = [*node.get_string_list("unread"), format_record_count_line(node, len(records))]
+    lines = [*node.get_string_list("unread")]
+    lines.append(f"{node.get_text('asked')}: {len(records)}{' in what could be read' if lines else ''}")
     lines += [JobNotice.model_validate(notice.raw).summary_line for notice in node.get_children("notices")]
     for record in records:
         lines += [record.summary_line, *(f"  {line}" for line in getattr(record, "log", ()))]
     if not records and node.get_string_list("names"):
         lines.append(f"there are: {format_name_list(node.get_string_list('names'), _MAX_NAMES_SHOWN)}")
     return "\n".join(lines)
-
-
-def format_record_count_line(data: JsonView, count: int) -> str:
-    """Format the heading line, which shows the query and the number of records."""
-    return f"{data.get_text('asked')}: {count}{' in what could be read' if data.get_string_list('unread') else ''}"

@@ -77,21 +77,9 @@ class PlatformRuns(PlatformTool[RunsArgs]):
             [run for run in fetched_runs.items if args.id in ("", run.id) and run_filter.is_match(run)]
         )
         limits = list(fetched_runs.limits)
-        failed_run = (
-            next((candidate_run for candidate_run in runs if candidate_run.state == "failed"), None)
-            if args.name or args.id
-            else None
-        )
-        if failed_run and (
-            platform := next(
-                (
-                    candidate_platform
-                    for candidate_platform in run_platforms
-                    if candidate_platform.name == failed_run.source
-                ),
-                None,
-            )
-        ):
+        failed_run = next((run for run in runs if run.state == "failed" and (args.name or args.id)), None)
+        platforms_by_name = {platform.name: platform for platform in run_platforms}
+        if failed_run and (platform := platforms_by_name.get(failed_run.source)):
             try:
                 runs[runs.index(failed_run)] = _summarize_failure_log(
                     platforms.query_platform(

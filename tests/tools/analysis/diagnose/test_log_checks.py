@@ -33,8 +33,7 @@ def _found(check: RegisteredCheck, *lines: str) -> list[Finding]:
 def test_a_check_of_logs_finds_its_own_example_and_nothing_that_looks_like_it(check: RegisteredCheck) -> None:
     wrong, near, well = list_example_lines(check)
     (finding,) = _found(check, *wrong)
-    assert check.check.brief
-    assert check.check.brief(finding).next_step
+    assert check.check.build_brief(finding).next_step
     assert not _found(check, *near)
     assert not _found(check, *well)
 

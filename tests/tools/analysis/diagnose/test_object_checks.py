@@ -103,8 +103,7 @@ def test_a_finding_is_a_clause_and_a_next_step(cluster: ClusterReads, check: str
     line = SPOKEN[check][3] if check in SPOKEN else ""
     (finding, *_) = _found(cluster, check, "wrong", line)
     (registered,) = [each for each in load_all_checks() if each.id == check]
-    assert registered.check.brief
-    brief = registered.check.brief(finding)
+    brief = registered.check.build_brief(finding)
     assert brief.problem.split()[0].isalpha() and not brief.problem.endswith(".")
     assert brief.next_step and brief.next_step[0].islower()
 

@@ -79,5 +79,4 @@ def format_address_with_count(address: str, count: int) -> str:
 
 
 def _group_by_key(elements: Iterable[T], key: Callable[[T], Hashable]) -> list[list[T]]:
-    groups = group_items(elements, key)
-    return list(groups.values())
+    return list(group_items(elements, key).values())
