@@ -346,17 +346,9 @@ def _convert_git_edit_to_change(ref: ObjectRef, edit: ObjectEdit, at: datetime) 
     if edit.is_removed:
         return build_change("removal", ref, at, "was removed from Git", actor=GIT_ACTOR)
     kind: ChangeKind = "scaling" if [field.path for field in edit.fields] == ["spec.replicas"] else "edit"
+    description = f"edited in Git: {_format_field_changes(edit.fields)}"
     return (
-        build_change(
-            kind,
-            ref,
-            at,
-            f"edited in Git: {_format_field_changes(edit.fields)}",
-            fields=edit.fields,
-            actor=GIT_ACTOR,
-        )
-        if edit.fields
-        else None
+        build_change(kind, ref, at, description, fields=edit.fields, actor=GIT_ACTOR) if edit.fields else None
     )
 
 

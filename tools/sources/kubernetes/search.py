@@ -495,9 +495,10 @@ def _list_words_without_digits(text: str) -> tuple[str, ...]:
 
 def _interleave_by_workload_and_type(texts: Sequence[TextStatement]) -> Iterator[TextStatement]:
     """Interleave the texts by workload and by type, so that some of each remain after a limit is applied."""
-    by_holder = group_items(texts, lambda text: text.category)
+    holders = group_items(texts, lambda text: text.workload or text.subject).values()
+    groups_per_holder = (group_items(holder_texts, lambda text: text.category) for holder_texts in holders)
     return _interleave_sequences(
-        [list(_interleave_sequences(texts_by_type.values())) for texts_by_type in by_holder.values()]
+        [list(_interleave_sequences(groups.values())) for groups in groups_per_holder]
     )
 
 

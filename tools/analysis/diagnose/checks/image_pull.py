@@ -104,17 +104,10 @@ def _build_image_pull_finding(
     state = "active" if waiting_container else classify_signal_state(context, signals)
     text = f"{pod_ref} cannot pull image {image}: {reason}"
     evidence_calls = (build_get_object_call(pod_ref),) if waiting_container else (signals[0].evidence_call,)
-    details = (
-        (
-            Statement.from_quoted_message(
-                pod_ref,
-                quote_excerpt(excerpt_text_around_match(cause_signal.text, _PULL_FAILED_PATTERN, 160)),
-                (cause_signal.evidence_call,),
-            ),
-        )
-        if cause_signal
-        else ()
-    )
+    details: tuple[Statement, ...] = ()
+    if cause_signal:
+        quote = quote_excerpt(excerpt_text_around_match(cause_signal.text, _PULL_FAILED_PATTERN, 160))
+        details = (Statement.from_quoted_message(pod_ref, quote, (cause_signal.evidence_call,)),)
     return Finding(
         "image_pull", category, pod_ref, signals[0].workload, Statement(text, evidence_calls), state,
         since=min((signal.first_seen for signal in signals if signal.first_seen), default=None), until=last_failure_at if state == "recovered" else None, details=details,

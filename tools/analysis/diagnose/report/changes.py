@@ -28,15 +28,12 @@ def build_timeline_focus(
     """
     targets = sorted(context.target_workloads)[:_MAX_TARGETS]
     if not chains:
-        since = next((problem.since for problem in problems), None)
-        return (
-            Focus(
-                related=tuple(list_transitive_dependencies(context, targets)),
-                first_symptom=since,
-                addresses=_list_addresses(context, targets),
-            )
-            if targets
-            else None
+        if not targets:
+            return None
+        return Focus(
+            related=tuple(list_transitive_dependencies(context, targets)),
+            first_symptom=problems[0].since if problems else None,
+            addresses=_list_addresses(context, targets),
         )
     chain = chains[0]
     root, cause = chain.root, chain.cause if chain.cause and chain.cause.certainty != "coincident" else None

@@ -185,29 +185,20 @@ def _is_logged_only_at_startup(
     context: DiagnosisContext, finding: Finding, error_times: Sequence[datetime]
 ) -> bool:
     pod = context.pod_by_ref.get(finding.subject)
-    start_times = (
-        [
-            container.running_since
-            for container in pod.containers
-            if container.name == finding.lines[-1].container
-        ]
-        if pod
-        else []
-    )
-    if (
-        not start_times
-        or start_times[0] is None
-        or not timedelta() <= error_times[0] - start_times[0] <= _STARTUP_PERIOD
-    ):
+    if pod is None:
         return False
-    ready_at = pod.get_condition("Ready").get_time("lastTransitionTime") if pod else None
+    container_name = finding.lines[-1].container
+    started_at = next((entry.running_since for entry in pod.containers if entry.name == container_name), None)
+    if started_at is None or not timedelta() <= error_times[0] - started_at <= _STARTUP_PERIOD:
+        return False
+    ready_at = pod.get_condition("Ready").get_time("lastTransitionTime")
     continued_normally = any(
         at and at >= error_times[-1]
         for at in (ready_at, *context.get_normal_log_activity(finding.workload).normal_line_times)
     )
     return (
         continued_normally
-        and error_times[-1] - start_times[0] <= _STARTUP_PERIOD
+        and error_times[-1] - started_at <= _STARTUP_PERIOD
         and context.now - error_times[-1] >= _MIN_QUIET_AFTER_STARTUP
     )
 
