@@ -410,6 +410,18 @@ EVENTS: dict[str, tuple[tuple[str, ...], int, dict[str, st.SearchStrategy[Any]]]
 Machine.events = EVENTS
 
 
+class OutdatingMachine(Machine):
+    """Also outdates waiting proposals on purpose, which the other events rarely do before they are decided."""
+
+    @event("PROPOSED", weight=1, n=which, edit=st.integers(0, 5))
+    def outdate(self, n: int, edit: int) -> None:
+        self.touched("edit", edit, self.pick(n, "PROPOSED").key)
+        self.jump(1, sweeps=True)
+
+
+OutdatingMachine.events = EVENTS | {"outdate": OutdatingMachine.outdate.offered}
+
+
 def machine_on(opener: Opener, tally: Counter[str], machine: type[Machine] = Machine) -> type[Machine]:
     """The machine on a kind of store; what it did is counted in `tally`."""
     return type("MachineOn", (machine,), {"opener": staticmethod(opener), "tally": tally})

@@ -16,7 +16,7 @@ from hypothesis.stateful import run_state_machine_as_test
 
 from tests.support.database.postgres import Postgres
 from tests.support.gate import bugs
-from tests.support.gate.machine import Machine, machine_on
+from tests.support.gate.machine import Machine, OutdatingMachine, machine_on
 from tests.support.gate.machine_night import NIGHT_BUGS, NightMachine
 from tests.support.gate.machine_openings import run_openings
 from tests.support.gate.machine_returns import RETURN_BUGS, ReturnMachine
@@ -87,7 +87,8 @@ def prove(
     if not variant:
         run_openings(machine_on(opener, tally))
     while tally["steps"] < steps and time.time() < until:
-        run(opener, tally, number=number, runs=5, machine=VARIANTS[variant][0] if variant else Machine)
+        machine = VARIANTS[variant][0] if variant else OutdatingMachine
+        run(opener, tally, number=number, runs=5, machine=machine)
         number += 1
         told(tally)
     return tally
