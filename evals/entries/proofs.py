@@ -191,7 +191,7 @@ PROOFS = (
     Entry(
         "proof",
         "install-upgrade",
-        "In the lab, 0.6.0's pods are upgraded; an alert reaches its verdict, and later gets that fix; a replica is killed",
+        "In the lab, 0.7.0's pods are upgraded; an alert reaches its verdict, and later gets that fix; a replica is killed",
         "evals.install.upgrade.proof",
         servers=True,
     ),

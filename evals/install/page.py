@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import re
-from pathlib import Path
 
 from evals.lab.scenarios import LabError
 from evals.places import ROOT
@@ -11,15 +10,13 @@ from evals.places import ROOT
 _PAGES = ("docs/start/install.md", "docs/operate/upgrade.md")
 
 
-def block(heading: str, language: str = "bash", checkout: Path = ROOT) -> str:
+def block(heading: str, language: str = "bash") -> str:
     """Return the first block of that language under a heading.
 
     Raises:
         LabError: when the page has none.
     """
-    match = re.search(
-        rf"^```{language}\n(.*?)^```", _read_section(heading, checkout), re.DOTALL | re.MULTILINE
-    )
+    match = re.search(rf"^```{language}\n(.*?)^```", _read_section(heading), re.DOTALL | re.MULTILINE)
     if match is None:
         raise LabError(f"the manual has no {language} block under '{heading}'")
     return match[1]
@@ -48,7 +45,7 @@ def commands(heading: str) -> list[str]:
     return block(heading).replace("\\\n", "").splitlines()
 
 
-def _read_section(heading: str, checkout: Path = ROOT) -> str:
-    manual = "\n".join((checkout / page).read_text(encoding="utf-8") for page in _PAGES)
+def _read_section(heading: str) -> str:
+    manual = "\n".join((ROOT / page).read_text(encoding="utf-8") for page in _PAGES)
     text_below = manual.partition(f"\n## {heading}\n")[2]
     return text_below.partition("\n## ")[0]

@@ -24,17 +24,6 @@ _SEARCH_QUESTION = f"<@U0BOT> search the last day for {OLD_REQUEST_ID}"
 _SEARCH_ANSWER_PATTERN = r"(?s)The search .*"
 
 
-def check_limited_search(installation: Installation) -> Iterator[Figure]:
-    """An upgrade alone must not let a search reach further, and the result must name the setting that does."""
-    root = installation.slack.say(SLACK_USERS[ON_CALL], CHANNEL, _SEARCH_QUESTION)
-    _, answer = _wait_for_text(Thread(installation.slack, root), _SEARCH_ANSWER_PATTERN)
-    report(answer)
-    yield fact(
-        "with the old settings, a search is cut and names the new one",
-        OLD_REQUEST_ERROR not in answer and "word_search" in answer,
-    )
-
-
 def check_incident(installation: Installation) -> Iterator[Figure]:
     """Break the shop twice, mend it from the alert's thread, and print that thread."""
     shop.break_shop(installation.lab)

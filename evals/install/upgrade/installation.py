@@ -1,7 +1,8 @@
-"""Installs the release by its own manual, chart and image, and upgrades it by today's manual."""
+"""Installs the release with its own `init`, script, chart and image, and upgrades it by today's manual."""
 
 from __future__ import annotations
 
+import re
 import secrets
 import shlex
 from collections.abc import Iterator
@@ -14,9 +15,8 @@ import yaml
 
 from evals.install import page, stand_ins
 from evals.install.client import Client
-from evals.install.company import CHAT, TEAM, Company, open_company
-from evals.install.lab import BUILT, IMAGES, NODE_IP, Lab, free_port, until
-from evals.install.team import SERVICES
+from evals.install.company import CHAT, Company, open_company
+from evals.install.lab import BUILT, IMAGES, NAMESPACE, NODE_IP, Lab, conda_program, free_port, until
 from evals.install.upgrade.log_store import open_log_store
 from evals.install.upgrade.model import ScriptedModel
 from evals.install.upgrade.shop import PRICES_MANIFEST, RUNBOOK, SHOP
@@ -28,12 +28,20 @@ from interlock.core.formats.mappings import merge_mappings
 from tests.fakes import forges
 from tests.fakes.openai_server import Json, serving
 
-RELEASE_COMMIT = "83c85b85e"
+RELEASE_COMMIT = "3209f4960"
+CLUSTER = "lab"
 CHAT_PODS = ("interlock-chat-0", "interlock-chat-1")
 APPROVALS_POD = "interlock-approvals-0"
 FORGE_URL = "https://forge.example.com"
 MANIFEST_PATH = "apps/prices.yaml"
-_RELEASE_IMAGE = "registry.example.com/interlock:0.6.0"
+_RELEASE_IMAGE = "registry.example.com/interlock:0.7.0"
+_RELEASE_INIT_COMMAND = f"""
+uvx --python '>=3.11,<3.15' -c release/constraints.txt --from ./release interlock init --team ops.example.com \\
+  --image {_RELEASE_IMAGE} --postgres 'postgresql://interlock@db.example.com/interlock?sslmode=require' \\
+  --issuer https://id.example.com --approvers sre --askers engineering --ca ca.crt \\
+  --slack --alert-channel {CHANNEL} --alert-audience sre --knowledge https://git.example.com/ops/runbooks.git \\
+  --model openai:ops-gpt --model-url https://models.example.com/v1
+"""
 _WATCH_SECONDS = 60
 """In place of the product's ten minutes."""
 
@@ -57,32 +65,24 @@ class Installation:
     def install_release(self) -> None:
         report("installing the release")
         self.company.make_database()
-        commands = [*page.commands(TEAM), *page.commands(SERVICES)]
-        self.lab.shell("\n".join(command for command in commands if not command.startswith("helm")))
+        script = (self.lab.home / "install-interlock.sh").read_text(encoding="utf-8")
+        self.lab.variables |= dict.fromkeys(
+            re.findall(r"GIT_\w+_READ_TOKEN", script), self.lab.variables["GIT_TOKEN"]
+        )
+        self.lab.kubectl("create", "namespace", NAMESPACE)
         self.lab.kubectl(
             "create", "secret", "generic", "forge", f"--from-literal=git-write-token={forges.WRITE_TOKEN}"
         )
-        self._run_helm(
-            "helm install interlock release/deploy/chart -n interlock -f values.yaml --wait --timeout 15m"
-        )
+        self._run_helm("INSTALL_CHART=release/deploy/chart bash install-interlock.sh")
         for name in SLACK_USERS:
             self.open_session(name)
 
     def upgrade_release(self) -> None:
-        """Back up and upgrade. Only the image is new in the values."""
+        """Check the settings, back up and upgrade, as the changelog says. Only the image is new in the values."""
         report("upgrading")
+        self.lab.kubectl("exec", CHAT_PODS[0], "--", "interlock", "config", "check")
         self.lab.shell(page.block("Back up"))
         self.values["image"] = IMAGES[1]
-        self._run_helm(page.block("Upgrade"))
-
-    def apply_new_settings(self) -> None:
-        """Add today's values of the manual, and the channel's audience, as `init` writes them."""
-        report("applying the new settings")
-        audiences = {CHANNEL: {"group": "sre", "allow_public": True, "all_posts": True}}
-        self.values["settings"]["alerts"]["audiences"] = audiences
-        manual_values = yaml.safe_load(page.block(TEAM, "yaml"))
-        self.values.update(merge_mappings(self.values, manual_values))
-        self.values["changes"] = manual_values["changes"]
         self._run_helm(page.block("Upgrade"))
 
     def open_session(self, name: str, service: str = CHAT) -> Client:
@@ -161,7 +161,7 @@ def prepare_installation(lab: Lab, model: ScriptedModel, log_line_count: int) ->
         forge.url = FORGE_URL
         for name, user in SLACK_USERS.items():
             slack.add_user(user, name=name, email=f"{name}@example.com")
-        slack.add_channel(CHANNEL, *SLACK_USERS.values(), "U0BOT")
+        slack.add_channel(CHANNEL, *SLACK_USERS.values(), "U0BOT", kind="groups")
         prometheus_port = free_port()
         lab.kit("expose.sh", str(prometheus_port))
         values = _build_release_values(lab, slack_values)
@@ -182,13 +182,13 @@ def prepare_installation(lab: Lab, model: ScriptedModel, log_line_count: int) ->
 
 
 def _build_release_values(lab: Lab, slack_values: Json) -> Json:
-    values: Json = yaml.safe_load(page.block(TEAM, "yaml", lab.home / "release"))
-    values |= yaml.safe_load(page.block(SERVICES, "yaml"))
-    values = merge_mappings(values, slack_values)
-    del values["settings"]["redaction"]["word_search"]  # The upgrade must not switch it on.
-    values["settings"]["agent"] = {"advice": True}
-    values["settings"]["slack"]["hear_replies"] = True
-    values["settings"] |= {"alerts": {"channel": CHANNEL}, "approvals": {"watch_seconds": _WATCH_SECONDS}}
+    """Return what the release's `init` writes, with the way to Slack's stand-in, a forge and a shorter watch."""
+    (lab.home / "bin/uvx").symlink_to(conda_program("uv", "uv").with_name("uvx"))
+    lab.variables["UV_CACHE_DIR"] = str(lab.folder / "uv")
+    lab.shell(_RELEASE_INIT_COMMAND)
+    written_values = yaml.safe_load((lab.home / "values.yaml").read_text(encoding="utf-8"))
+    values: Json = merge_mappings(written_values, slack_values)
+    values["settings"]["approvals"] = {"watch_seconds": _WATCH_SECONDS}
     forge = {
         "kind": "gitea",
         "url": FORGE_URL,

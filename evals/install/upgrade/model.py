@@ -55,6 +55,8 @@ class ScriptedModel:
             return _follow_runbook(match[1], match[2], results)
         if request_id := _extract_value(r"search the last day for ([0-9a-f-]+)", question):
             return _search_logs(request_id, results)
+        if "which deployments are in" in question:
+            return _list_deployments(results)
         if "Change then:" in question:
             return self._offer_earlier_fix(question, results)
         if ALERT in question:
@@ -104,10 +106,15 @@ def _search_logs(request_id: str, results: Sequence[str]) -> Reply:
         call = ToolCall.of("log_search", source="opensearch", text=request_id, since_minutes=24 * 60)
         return Reply(calls=(call,))
     evidence_id = _extract_value(_EVIDENCE_PATTERN, results[0])
-    if message := _extract_value(r"Charges : (\w+ \w+)", results[0]):
-        return Reply(f"The search found `{message}` [{evidence_id}].")
-    setting = _extract_value(r"(redaction\.\w+)", results[0])
-    return Reply(f"The search names `{setting}` [{evidence_id}].")
+    message = _extract_value(r"Charges : (\w+ \w+)", results[0])
+    return Reply(f"The search found `{message}` [{evidence_id}].")
+
+
+def _list_deployments(results: Sequence[str]) -> Reply:
+    if not results:
+        return Reply(calls=(ToolCall.of("kubernetes_list", kind="deployments", namespace=SHOP),))
+    name = _extract_value(r"\b(reports)\b", results[0])
+    return Reply(f"One Deployment is {name} [{_extract_value(_EVIDENCE_PATTERN, results[0])}].")
 
 
 def _follow_runbook(path: str, end: str, results: Sequence[str]) -> Reply:

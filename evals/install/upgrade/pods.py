@@ -9,6 +9,7 @@ from evals.install.lab import Lab, at_most, fact, measured
 from evals.install.upgrade.installation import (
     APPROVALS_POD,
     CHAT_PODS,
+    CLUSTER,
     FORGE_URL,
     MANIFEST_PATH,
     Installation,
@@ -56,7 +57,7 @@ def check_draft(installation: Installation) -> Iterator[Figure]:
     hunk = Hunk(start=start, end=start + len("192Mi"), text="256Mi")
     file = DraftFile.from_hunks(MANIFEST_PATH, manifest, [hunk])
     draft = Draft(repository=f"{FORGE_URL}/{REPOSITORY}", base_commit=forge.branches["main"], files=(file,))
-    args = {"cluster": "prod", "title": "Give prices more memory", "draft": draft.model_dump(mode="json")}
+    args = {"cluster": CLUSTER, "title": "Give prices more memory", "draft": draft.model_dump(mode="json")}
     change_id = installation.propose_change("pull-request-draft", args)
     card = str(installation.people.read_change(change_id))
     log = installation.lab.kubectl("logs", APPROVALS_POD)

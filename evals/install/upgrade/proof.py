@@ -10,7 +10,7 @@ import click
 from evals.bench.report import Figure, report
 from evals.install.lab import cache_option, create_home
 from evals.install.upgrade import pods
-from evals.install.upgrade.incident import check_incident, check_limited_search
+from evals.install.upgrade.incident import check_incident
 from evals.install.upgrade.installation import (
     RELEASE_COMMIT,
     Installation,
@@ -37,7 +37,7 @@ from evals.result import current_result
     help="The size of a day in the log store. A search scans the newest 100,000 lines.",
 )
 def main(cache: Path | None, log_line_count: int) -> int:
-    """Upgrade 0.6.0 with its data, end an incident twice, and kill a replica. Needs root, buildah, debootstrap and Chromium."""
+    """Upgrade 0.7.0 with its data, end an incident twice, and kill a replica. Needs root, buildah, debootstrap and Chromium."""
     result = current_result()
     result.model = "scripted"
     result.cases = f"upgraded from {RELEASE_COMMIT}; Slack and the forge are stand-ins"
@@ -64,8 +64,6 @@ def _check_upgrade(installation: Installation) -> Iterator[Figure]:
     yield from pods.check_upgrade_notes(installation)
     yield from check_released_data(installation, released_data)
     yield from pods.check_audit_log(installation, "after the upgrade")
-    yield from check_limited_search(installation)
-    installation.apply_new_settings()
     with send_alerts(installation.lab, installation.prometheus_port):
         yield from pods.check_doctor(installation)
         yield from check_incident(installation)

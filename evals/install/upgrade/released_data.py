@@ -12,7 +12,7 @@ from evals.install.client import Client
 from evals.install.company import CHAT
 from evals.install.lab import at_most, fact, until
 from evals.install.restore import read_history_columns, read_row_digests
-from evals.install.upgrade.installation import Installation
+from evals.install.upgrade.installation import CLUSTER, Installation
 from evals.install.upgrade.shop import SHOP
 from evals.lab.repairs.people import CHANNEL, ON_CALL, SLACK_USERS
 from evals.lab.repairs.thread import Thread
@@ -21,7 +21,7 @@ from tests.fakes.slack_rules import shown
 _NOTE = "the warehouse closes early on Fridays"
 _QUESTION = f"which deployments are in {SHOP}?"
 _CONVERSATION = "before-the-upgrade"
-_TARGET = {"cluster": "prod", "namespace": SHOP, "kind": "Deployment", "name": "reports"}
+_TARGET = {"cluster": CLUSTER, "namespace": SHOP, "kind": "Deployment", "name": "reports"}
 
 
 @dataclass(frozen=True)
