@@ -1,7 +1,7 @@
 # Without values: one pod that reads its own cluster, changes nothing, and is reached by a port-forward with a token.
 # docs/start/install.md goes from there to a team's installation. Each `secret` names a Secret in the release's namespace.
 
-image: interlock:0.7.0          # the image of every pod of the chart
+image: interlock:0.8.0          # the image of every pod of the chart
 imagePullPolicy: IfNotPresent   # when a node pulls the image: Always, IfNotPresent or Never
 imagePullSecrets: []            # names of Secrets
 

@@ -10,7 +10,7 @@ steps:
     bash: |
       set -eo pipefail
       curl -fsSL https://github.com/opentofu/opentofu/releases/download/v1.11.5/tofu_1.11.5_linux_amd64.tar.gz | sudo tar -xz -C /usr/local/bin tofu
-      git clone --depth 1 --branch v0.7.0 https://git.example.com/ops/interlock.git "$AGENT_TEMPDIRECTORY/interlock-source"
+      git clone --depth 1 --branch v0.8.0 https://git.example.com/ops/interlock.git "$AGENT_TEMPDIRECTORY/interlock-source"
       cd "$AGENT_TEMPDIRECTORY/interlock-source"
       pipx install --pip-args="--constraint=$PWD/constraints.txt" .
   - displayName: Review

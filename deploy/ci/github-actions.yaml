@@ -20,7 +20,7 @@ jobs:
           tofu_wrapper: false
       - name: Install Interlock
         run: |
-          git clone --depth 1 --branch v0.7.0 https://git.example.com/ops/interlock.git "$RUNNER_TEMP/interlock-source"
+          git clone --depth 1 --branch v0.8.0 https://git.example.com/ops/interlock.git "$RUNNER_TEMP/interlock-source"
           cd "$RUNNER_TEMP/interlock-source"
           pipx install --pip-args="--constraint=$PWD/constraints.txt" ".[anthropic]"
       - uses: actions/cache/restore@v4

@@ -2,7 +2,7 @@
 # REVIEW_TOKEN is a masked project access token with the scope `api`. The job's own token cannot comment.
 interlock-review:
   image:
-    name: registry.example.com/interlock:0.7.0
+    name: registry.example.com/interlock:0.8.0
     entrypoint: [""]
   rules:
     - if: $CI_PIPELINE_SOURCE == "merge_request_event"

@@ -7,7 +7,7 @@ from importlib import import_module
 
 from interlock.core.vendor_calls import disable_vendor_calls
 
-__version__ = "0.7.0"
+__version__ = "0.8.0"
 
 _API_MODULES = {
     "Client": "interlock.surfaces.python_api",

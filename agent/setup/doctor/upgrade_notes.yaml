@@ -311,7 +311,7 @@
     - "A variable of one line loses its final line break, as a secret file does. `TF_VAR_` variables stay exact."
     - "Finish the rollout promptly, because a replica of 0.6.0 cannot read all new answers."
 
-- version: unreleased
+- version: 0.8.0
   revision: r0030
   notes:
     - settings: [logs.sources, metrics.sources]
@@ -375,4 +375,4 @@
     - Former Python import paths and member names are gone, and so is `Runtime(parts)`. Use `interlock.connect` and `interlock.plugin`; all other modules are internal.
     - Use `interlock index fetch-model` in place of `python -m interlock.index.embedding.build`.
     - "`interlock manual` no longer knows the names of pages that were removed. Without a name, it lists the pages."
-    - If a program expects the checks `not_live`, `sessions_apart`, `maintenance_mode`, `switched_off`, `queue_renamed` or `empty_run`, remove them there.
+    - If a program expects the checks `not_live`, `sessions_apart`, `maintenance_mode`, `switched_off`, `queue_renamed`, `empty_run`, `slow_service`, `node_routing` or `wrong_namespace`, remove them there.

@@ -13,7 +13,7 @@ from evals.install.upgrade import shop
 from evals.install.upgrade.installation import Installation
 from evals.install.upgrade.log_store import OLD_REQUEST_ERROR, OLD_REQUEST_ID
 from evals.lab.cluster import report
-from evals.lab.repairs.people import CHANNEL, COLLEAGUES, ON_CALL, SLACK_USERS
+from evals.lab.repairs.people import COLLEAGUES, ON_CALL, SLACK_USERS
 from evals.lab.repairs.thread import Thread, find_alert_thread
 from evals.lab.scenarios import LabError
 from tests.fakes.openai_server import Json

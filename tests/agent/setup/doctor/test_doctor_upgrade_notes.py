@@ -14,6 +14,7 @@ from interlock.core.store.tables import HEAD_REVISION
 
 pytestmark = pytest.mark.system
 VERSION_BY_RELEASE = {
+    "3209f4960": "0.7.0",
     "83c85b85e": "0.6.0",
     "e134f64b": "0.4.0",
     "9d8add9e": "0.3.0",
