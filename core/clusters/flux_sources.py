@@ -1,7 +1,7 @@
 """Resolves the source of a Flux object, from a cluster's objects or from the manifests in a repository.
 
 An ExternalArtifact stands for the source that an ArtifactGenerator copies into it. A source that cannot be
-followed has a `gap`, which the caller must report. Files that a copy excludes are not told apart.
+followed has a `gap`, which the caller must report.
 """
 
 from __future__ import annotations
@@ -61,7 +61,7 @@ class _Copy:
             alias=alias,
             origin=join_repository_path("", origin),
             destination=join_repository_path("", destination),
-            is_plain=step.get_text("strategy") in ("", "Overwrite"),
+            is_plain=step.get_text("strategy") in ("", "Overwrite") and not step.get_value("exclude"),
         )
 
     def locate_origin(self, path: str) -> str:

@@ -11,7 +11,7 @@ _INTRODUCTION = """# Integrations
 
 <!-- Generated from agent/setup/doctor/integrations.yaml by `make docs`. -->
 
-Each integration has either run against the real service, or is a **preview**. A preview has met only stand-ins: emulators, or servers that
+Each integration has either run against the real service, or is a **preview**. A preview has met only mock servers: emulators, or servers that
 were written from the vendor's documentation. Compare its first answers with the service, and [report what differs](../operate/troubleshooting.md#report-a-bug).
 `interlock doctor` names the previews among your settings, and each extra or program that they lack.
 

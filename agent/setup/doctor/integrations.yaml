@@ -2,7 +2,7 @@
 #   page:      its page or section in the manual, from docs/connect
 #   settings:  it is in use if one of these patterns matches; see setting_uses.py
 #   real:      the real program that it ran against, and the test file or eval that did so. Without this, it is a preview.
-#              An emulator, a fake or a recording is a stand-in.
+#              An emulator, a fake or a recording is a mock.
 #   remark:    what the run does not cover
 #   extras, programs:  what it needs. The image has them, unless in_image is false.
 
@@ -24,7 +24,7 @@ Clusters and deployers:
   Argo CD:
     page: delivery.md#argo-cd
     real: {service: Argo CD 3.4, proof: lab-argocd}
-    remark: Hubs, EKS and the status of ApplicationSets met only stand-ins.
+    remark: Hubs, EKS and the status of ApplicationSets met only mock servers.
   Flux: {page: delivery.md#flux}
   Istio: {page: ../concepts/diagnosis.md}
   Helm:
@@ -43,7 +43,7 @@ Clusters and deployers:
     page: databases.md#image-registries
     settings: [registries.sources]
     real: {service: Distribution 2.8.2, proof: tests/tools/sources/registries/test_real_registry.py}
-    remark: Token services, ACR, ECR and Trivy met only stand-ins.
+    remark: Token services, ACR, ECR and Trivy met only mock servers.
 
 Models:
   Anthropic:
@@ -98,7 +98,7 @@ Chat, sign-in and logins:
     page: ../operate/sign-in.md
     settings: [identity.oidc]
     real: {service: oidc-provider, proof: install}
-    remark: Entra ID, Google, Keycloak and GitLab met only stand-ins.
+    remark: Entra ID, Google, Keycloak and GitLab met only mock servers.
   SCIM directories:
     page: ../operate/policy.md
     settings: [identity.directory]
@@ -197,7 +197,7 @@ Metrics and traces:
     page: metrics.md#prometheus-and-alertmanager
     settings: [metrics.sources]
     real: {service: Prometheus 2.42, proof: tests/tools/sources/metrics/test_command.py}
-    remark: Thanos, Mimir, VictoriaMetrics and hosted stores met only stand-ins.
+    remark: Thanos, Mimir, VictoriaMetrics and hosted stores met only mock servers.
   Alertmanager:
     page: metrics.md#prometheus-and-alertmanager
     settings: [metrics.alertmanagers, approvals.alertmanager]
@@ -209,7 +209,7 @@ Metrics and traces:
     page: traces.md#jaeger-and-tempo
     settings: [traces.sources.NAME.kind=jaeger]
     real: {service: Jaeger 1.31, proof: tests/tools/sources/traces/test_trace_stores.py}
-    remark: The `/api/v3` of newer versions met only a stand-in.
+    remark: The `/api/v3` of newer versions met only a mock server.
   Tempo:
     page: traces.md#jaeger-and-tempo
     settings: [traces.sources.NAME.kind=tempo]
@@ -264,7 +264,7 @@ Forges and CI:
     page: delivery.md#gitea
     settings: [platforms.sources.NAME.kind=gitea, approvals.forges.NAME.kind=gitea]
     real: {service: Gitea 1.25, proof: prove-platforms}
-    remark: Actions runs met only a stand-in.
+    remark: Actions runs met only a mock server.
   GitHub:
     page: delivery.md#github
     settings: [platforms.sources.NAME.kind=github, approvals.forges.NAME.kind=github]
@@ -283,7 +283,7 @@ Clouds and machine learning:
   AWS:
     page: clouds.md#aws
     settings: [cloud.sources.NAME.kind=aws, platforms.sources.NAME.kind=cloudtrail, platforms.sources.NAME.kind=costexplorer]
-    remark: One stand-in is the emulator moto.
+    remark: One mock server is the emulator moto.
     extras: [aws]
   Azure:
     page: clouds.md#azure
@@ -296,7 +296,7 @@ Clouds and machine learning:
     page: platforms.md#airflow
     settings: [platforms.sources.NAME.kind=airflow]
     real: {service: Airflow 3, proof: lab-requests}
-    remark: Airflow 2, import errors and the filters for runs met only stand-ins.
+    remark: Airflow 2, import errors and the filters for runs met only mock servers.
   Amazon MWAA:
     page: platforms.md#airflow
     settings: [platforms.sources.NAME.mwaa_environment]
@@ -313,7 +313,7 @@ Clouds and machine learning:
     page: platforms.md#delta-lake
     settings: [platforms.sources.NAME.kind=delta]
     real: {service: tables that `deltalake` wrote, proof: lab-model-quality}
-    remark: Cloud stores met only stand-ins.
+    remark: Cloud stores met only mock servers.
   Azure ML:
     page: platforms.md#azure-ml
     settings: [platforms.sources.NAME.kind=azureml]
@@ -323,7 +323,7 @@ Clouds and machine learning:
   SageMaker:
     page: platforms.md#sagemaker
     settings: [platforms.sources.NAME.kind=sagemaker]
-    remark: One stand-in is the emulator moto.
+    remark: One mock server is the emulator moto.
     extras: [aws]
   Vertex AI:
     page: platforms.md#vertex-ai
@@ -334,7 +334,7 @@ Terraform:
     page: ../guides/terraform-plans.md
     settings: [terraform.*binary=tofu]
     real: {service: OpenTofu 1.11, proof: tests/tools/iac/terraform/test_terragrunt.py}
-    remark: Real providers met only stand-ins of their clouds.
+    remark: Real providers met only mock servers of their clouds.
     programs: [tofu]
   Terraform:
     page: ../guides/terraform-plans.md
@@ -360,7 +360,7 @@ Terraform:
   States in S3:
     page: ../guides/terraform-plans.md
     settings: [terraform.workspaces.NAME.backend.type=s3]
-    remark: The stand-in is the emulator moto.
+    remark: The mock server is the emulator moto.
     extras: [aws]
   States in Azure Storage:
     page: ../guides/terraform-plans.md
@@ -379,7 +379,7 @@ Extensions:
     page: mcp-servers.md
     settings: [mcp_servers.servers]
     real: {service: mcp-grafana 2.1.1 and pagerduty-mcp 1.1.0, proof: tests/tools/sources/mcp/test_presets.py}
-    remark: Grafana and PagerDuty were stand-ins. Only the dashboard and note tools were called.
+    remark: Grafana and PagerDuty were mock servers. Only the dashboard and note tools were called.
   HTTP connectors:
     page: ../guides/plugins.md
     settings: [connectors.sources.NAME.kind=http]

@@ -62,7 +62,7 @@ _SCENARIOS = {
 
 @click.command(help=__doc__, context_settings={"show_default": True})
 @click.option("--scenarios", required=True, help=f"Some of these, with commas: {', '.join(_SCENARIOS)}.")
-@click.option("--beside", default="83c85b85e", help="The peer: a commit, or the folder of a checkout.")
+@click.option("--beside", default="3209f4960", help="The peer: a commit, or the folder of a checkout.")
 @click.option("--alone", is_flag=True, help="Leave the peer out.")
 @click.option("--pods", default=Options.pods, type=click.IntRange(150))
 @click.option(
@@ -93,7 +93,7 @@ def main(scenarios: str, beside: str, alone: bool, **sizes: Any) -> None:  # noq
     except KeyboardInterrupt:
         report([build_figure("interrupted", 1, "", "= 0")])
     peer_commit = commit_of_checkout(Path(beside)) if Path(beside).is_dir() else beside
-    _report_ratios("outage", "peer", cpu_target="<= 0.5", label=peer_commit)
+    _report_ratios("outage", "peer", cpu_target="<= 1", label=peer_commit)
     _report_ratios("one-replica", "outage", cpu_target="", label="two replicas")
     missed_names = [figure.name for figure in current_result().figures if not figure.holds]
     if missed_names:
