@@ -64,6 +64,8 @@ def build_unknown_route(cause):
         spec["sourceRef"]["kind"] = "Parcel"
     for artifact in artifacts if cause == "mixture" else ():
         artifact["copy"].append({"from": "@other/**", "to": artifact["copy"][0]["to"]})
+    for artifact in artifacts if cause == "exclude" else ():
+        artifact["copy"][0]["exclude"] = ["**/*.yaml"]
     return spec, [] if cause == "no generator" else generators
 
 
@@ -158,7 +160,7 @@ def test_an_artifact_of_a_repository_gives_the_same_edit_timeline_and_verdict(
     assert read_cluster(world, tmp_path, build_route(seed)) == news_through_git
 
 
-@pytest.mark.parametrize("cause", ["kind", "no generator", "mixture"])
+@pytest.mark.parametrize("cause", ["kind", "no generator", "mixture", "exclude"])
 def test_an_unknown_source_is_a_gap_for_every_user(world, tmp_path, cause):
     route = build_unknown_route(cause)
     news = read_cluster(world, tmp_path, route)
