@@ -15,7 +15,6 @@ import yaml
 from evals.bench.outage.chat import ALERT_CHANNEL
 from evals.bench.outage.scripts import CLUSTER
 from evals.bench.outage.service import Service
-from evals.places import ROOT
 
 if TYPE_CHECKING:
     from evals.bench.outage.rig import Rig
@@ -85,13 +84,13 @@ def _build_common_settings(rig: Rig, service: Service) -> dict[str, Any]:
             "split": True,
             "url": rig.approvals.url,
             "steps": True,
-            "edits": _read_starting_edits(),
+            "edits": _read_starting_edits(rig.options.checkout),
         },
     }
 
 
-def _read_starting_edits() -> dict[str, Any]:
-    edits = yaml.safe_load((ROOT / "deploy/chart/files/edits.yaml").read_text(encoding="utf-8"))
+def _read_starting_edits(checkout: Path) -> dict[str, Any]:
+    edits = yaml.safe_load((checkout / "deploy/chart/files/edits.yaml").read_text(encoding="utf-8"))
     return {**edits["starting_set"], **edits["defaults"]}
 
 

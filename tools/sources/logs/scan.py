@@ -93,9 +93,8 @@ class FileScan:
             if block.lines_before == lines_before:
                 self._sample_first_block(block)
                 self._report_unsplit_lines(block)
-            if not (pending_blocks and self._try_count_late_block(block, pending_blocks[-1])):
-                pending_blocks.append(block)
-                pending_line_count += block.line_count
+            pending_blocks.append(block)
+            pending_line_count += block.line_count
             # If every line matches, the newest lines are shown. Hold their blocks back for parsing, since
             # older blocks may only be counted.
             while pending_blocks and (
@@ -108,19 +107,6 @@ class FileScan:
                 break
         for block in pending_blocks:
             self._count_or_parse_block(block, may_be_shown=True)
-
-    def _try_count_late_block(self, block: _Block, earlier_block: _Block) -> bool:
-        """Count a block after the window. The first such block is parsed, because it can name a shown secret."""
-        collector = self._collector
-        if collector.query.end is None or b"PRIVATE KEY" in block.content or _has_blank_line(block):
-            return False
-        times = [*self._find_edge_times(earlier_block.content), *self._find_edge_times(block.content)]
-        if len(times) < 4 or min(times) - MAX_TIME_DISORDER <= collector.query.end:
-            return False
-        collector.scanned += block.line_count
-        collector.outside_window_count += block.line_count
-        collector.newest_outside_window = max(*times, collector.newest_outside_window or times[-1])
-        return True
 
     def _sample_first_block(self, block: _Block) -> None:
         """Find the file's first time, and detect a file whose lines lack levels.
@@ -303,8 +289,8 @@ class FileScan:
 
         That is the case if the lines at both ends are in the window by a margin of `MAX_TIME_DISORDER`.
         """
-        if _has_blank_line(block):
-            return False
+        if b"\n\n" in block.content or b"\n\r\n" in block.content:
+            return False  # blank lines do not count
         times = self._find_edge_times(block.content)
         if len(times) < 2:
             return False
@@ -312,11 +298,6 @@ class FileScan:
         return (start is None or min(times) - MAX_TIME_DISORDER >= start) and (
             end is None or max(times) + MAX_TIME_DISORDER <= end
         )
-
-
-def _has_blank_line(block: _Block) -> bool:
-    """Blank lines do not count, so such a block's lines cannot be counted by their ends."""
-    return b"\n\n" in block.content or b"\n\r\n" in block.content
 
 
 def _iter_rows_backwards(content: bytes, stop: int | None = None) -> Iterator[bytes]:

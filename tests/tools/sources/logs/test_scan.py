@@ -99,14 +99,15 @@ def test_lines_that_are_only_counted_are_the_same_as_lines_that_are_read(
 
 
 @pytest.mark.parametrize("end_minutes", [110, 61, 20])
-def test_blocks_after_the_window_count_as_if_they_were_read(tmp_path, end_minutes):
+def test_lines_that_arrived_late_are_found_among_those_after_the_window(tmp_path, end_minutes):
     file, first_time = tmp_path / "long.log", minutes_ago(120)
     times = [first_time + timedelta(seconds=number * 0.8) for number in range(9_000)]
+    times[8_000:8_000] = [first_time + timedelta(minutes=5, milliseconds=number) for number in range(1, 4)]
     file.write_text("".join(f"{at:%Y-%m-%dT%H:%M:%S.%fZ} INFO {'served ' * 90}\n" for at in times))
     end = minutes_ago(end_minutes)
     store = open_store("x", LogSourceSettings(kind="files", paths=[str(file)], seconds=300), {})
     page = store.search(LogQuery(end=end, limit=50))
-    early_times = [at for at in times if at <= end]
+    early_times = sorted(at for at in times if at <= end)
     assert [line.at for line in page.lines] == early_times[-50:]
     assert (page.total, page.outside_window_count) == (len(early_times), len(times) - len(early_times))
     assert page.newest_outside_window == times[-1]

@@ -155,6 +155,7 @@ def test_only_a_models_search_stops_counting(product, tmp_path, line_count, tota
     evidence = runner.call_tool("log_search", args, needs_totals=False)
     assert evidence.data["total"] == total
     assert evidence.limits[0].startswith("older lines may match too") == (total < line_count)
+    assert any("out of order can be missing" in limit for limit in evidence.limits) == (total < line_count)
     assert runner.call_tool("log_search", args).data["total"] == line_count
     count_evidence = runner.call_tool("log_search", {**args, "count_by": "pod"}, needs_totals=False)
     assert count_evidence.data["total"] == line_count

@@ -38,6 +38,7 @@ from interlock.tools.sources.logs.settings import LogSourceSettings
 from interlock.tools.sources.logs.store import Capabilities
 from interlock.tools.sources.logs.times import TimeDefaults
 
+_ORDER_REMARK = "the files were not searched whole, so a newer line that is out of order can be missing"
 MAX_FILES = 2_000
 _LARGE_FILE_BYTES = 8_000_000
 _MAX_PROBED_LINES = 200
@@ -69,6 +70,7 @@ class FileStore:
         page = self._search_files(query, may_see)
         if not 0 < query.max_counted < page.total:
             return page
+        page = replace(page, remarks=(*page.remarks, _ORDER_REMARK))
         page = replace(page, total=len(page.lines), has_more=True, withheld_count=int(may_see is not None))
         return replace(page, outside_window_count=0, newest_outside_window=None, no_namespace_count=0)
 
