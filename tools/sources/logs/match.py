@@ -6,6 +6,7 @@ A line that does not state its namespace is treated differently from a line that
 from __future__ import annotations
 
 from collections.abc import Callable
+from functools import lru_cache
 from itertools import starmap
 from typing import Literal
 
@@ -82,10 +83,14 @@ def list_line_namespaces(line: LogLine) -> list[str]:
 
 def list_tag_values(line: LogLine, keys: tuple[str, ...]) -> list[str]:
     """Return the values of the `key:value` or `key=value` tags that have one of these keys."""
-    pairs = [
-        tag.replace("=", ":", 1).partition(":") if ":" not in tag else tag.partition(":") for tag in line.tags
-    ]
-    return [value for key, _, value in pairs if key in keys]
+    return [*_select_tag_values(line.tags, keys)]
+
+
+@lru_cache(maxsize=1024)
+def _select_tag_values(tags: tuple[str, ...], keys: tuple[str, ...]) -> tuple[str, ...]:
+    """All lines of a container have the same tags."""
+    pairs = (tag.partition(":" if ":" in tag else "=") for tag in tags)
+    return tuple(value for key, _, value in pairs if key in keys)
 
 
 def _matches_text_and_regex(line: LogLine, query: LogQuery) -> bool:

@@ -33,8 +33,13 @@ _TRACE_ROW_PATTERN = re.compile(
 )
 _OTHER_EXCEPTION_PATTERN = re.compile(r"Error: |(?:\w+\.)+[A-Z]+[a-z]\w*(?::|$)")
 _GO_FRAME_PATTERN = re.compile(r"[\w./*()\[\]-]+\(.*\)$")
+_TRACE_PATTERNS = (_TRACE_ROW_PATTERN, EXCEPTION_LINE_PATTERN, _OTHER_EXCEPTION_PATTERN, _GO_FRAME_PATTERN)
+_ANY_TRACE_PATTERN = re.compile(
+    "|".join([re.escape(TRACEBACK_START), *(pattern.pattern for pattern in _TRACE_PATTERNS)])
+)
+"""Every line of a scan meets it, and one match is faster than five."""
 _RECORD_START_PATTERN = re.compile(r'\{"|\[?\d{4}-\d\d-\d\d[T ]\d\d:\d\d:\d\d')
-_TIME_PART_PATTERN = re.compile(r"\d:\d\d|\d{10}")
+_TIME_PART_PATTERN = re.compile(r"[0-9](?::[0-9]{2}|[0-9]{9})")
 _LEVEL_LABEL_PATTERN = re.compile(r"[A-Z]{4,7}: ")
 """java.util.logging writes the level on the line below the time."""
 _MAX_ROW_GAP = timedelta(seconds=1)
@@ -248,7 +253,7 @@ def _is_trace_row(text: str) -> bool:
 
 
 def _can_be_in_trace(text: str) -> bool:
-    return _is_trace_row(text) or _is_exception_line(text) or bool(_GO_FRAME_PATTERN.match(text))
+    return bool(_ANY_TRACE_PATTERN.match(text)) or is_indented_trace_row(text)
 
 
 def _is_exception_line(text: str) -> bool:
