@@ -1,8 +1,8 @@
 # The image of Interlock: docker build -f Containerfile -t interlock .      (or podman, or buildah)
-# BASE is Debian 12 or an image made from it. Behind a proxy that inspects TLS, add: --secret id=ca,src=CA.pem
+# BASE is Debian with Python 3.14 as python3. Behind a proxy that inspects TLS, add: --secret id=ca,src=CA.pem
 # The image has Helm, Helmfile, Kustomize and OpenTofu. For more, add: --build-arg PROGRAMS="terraform terragrunt"
 # The layers of packages are rebuilt only when the lock changes; a change of the code rebuilds the last two.
-ARG BASE=docker.io/library/debian:12-slim
+ARG BASE=docker.io/library/python:3.14-slim-bookworm
 
 # hadolint ignore=DL3006
 FROM ${BASE} AS system
@@ -10,7 +10,7 @@ FROM ${BASE} AS system
 # hadolint ignore=DL3008
 RUN apt-get update \
  && DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends \
-      bubblewrap ca-certificates git openssh-client python3 python3-venv util-linux \
+      bubblewrap ca-certificates git openssh-client util-linux \
  && rm -rf /var/lib/apt/lists/*
 # ssh refuses to run for a user without an entry. It reads the key and known_hosts from /home/interlock/.ssh.
 RUN echo 'interlock:x:65532:65532::/home/interlock:/usr/sbin/nologin' >> /etc/passwd
@@ -20,7 +20,7 @@ FROM system AS tools
 ENV ORT_DISABLE_TELEMETRY=1 PIP_DISABLE_PIP_VERSION_CHECK=1
 # hadolint ignore=DL3008
 RUN apt-get update \
- && DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends binutils zstd \
+ && DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends binutils \
  && rm -rf /var/lib/apt/lists/*
 
 FROM tools AS programs

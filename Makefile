@@ -1,9 +1,8 @@
 # `make` lists the targets; each can be run again at no cost. Evals, benches and long proofs: python -m evals list
 SHELL := /bin/bash
 .DELETE_ON_ERROR:
-# The first supported Python. onnxruntime has no wheel for 3.15.
-IS_SUPPORTED := -c 'import sys; sys.exit(not (3, 11) <= sys.version_info < (3, 15))' 2>/dev/null
-PY ?= $(shell for name in python3 python3.{14,13,12,11}; do $$name $(IS_SUPPORTED) && echo $$name && exit; done; echo python3)
+IS_SUPPORTED := -c 'import sys; sys.exit(sys.version_info[:2] != (3, 14))' 2>/dev/null
+PY ?= python3.14
 VENV := .venv
 BIN := $(VENV)/bin
 PIP := $(BIN)/pip --disable-pip-version-check
@@ -96,14 +95,14 @@ eval: $(VENV)/dev.done embedder ## Run an eval, bench or proof: make eval NAME=l
 	$(BIN)/python -m evals $(if $(NAME),run $(NAME) $(ARGS),list)
 
 lock: ## Resolve the versions again (needs uv, and the .venv of any other target)
-	uv pip compile -q --universal --python-version 3.11 --generate-hashes --no-header --group build pyproject.toml \
+	uv pip compile -q --universal --python-version 3.14 --generate-hashes --no-header --group build pyproject.toml \
 	  -o requirements.lock
-	uv pip compile -q --universal --python-version 3.11 --generate-hashes --no-header --group dev pyproject.toml \
+	uv pip compile -q --universal --python-version 3.14 --generate-hashes --no-header --group dev pyproject.toml \
 	  -c requirements.lock -o requirements-dev.lock
 	extras=$$($(BIN)/python -m interlock.agent.setup.doctor.docgen --image-extras) && \
-	uv pip compile -q --universal --python-version 3.11 --generate-hashes --no-header --no-annotate --group build pyproject.toml \
+	uv pip compile -q --universal --python-version 3.14 --generate-hashes --no-header --no-annotate --group build pyproject.toml \
 	  $$extras -c requirements-dev.lock -o requirements-image.lock
-	uv pip compile -q --universal --python-version 3.11 --no-header --no-annotate --all-extras pyproject.toml \
+	uv pip compile -q --universal --python-version 3.14 --no-header --no-annotate --all-extras pyproject.toml \
 	  -c requirements-dev.lock -o constraints.txt
 
 clean: ## Remove what was built
@@ -117,7 +116,7 @@ kube-apiserver: # Build kube-apiserver 1.20 from Debian's source package into th
 
 $(VENV)/base.done: requirements.lock pyproject.toml
 	@test -x $(BIN)/python || $(PY) $(IS_SUPPORTED) || \
-	  { echo "Interlock needs Python 3.11 to 3.14. Install one, or name it: make PY=/path/to/python3.14" >&2; exit 1; }
+	  { echo "Interlock needs Python 3.14. Install it (uv python install 3.14), or name it: make PY=/path/to/python3.14" >&2; exit 1; }
 	@test -x $(BIN)/python || $(PY) -m venv $(VENV)
 	@echo "installing what Interlock needs into $(VENV) (about two minutes the first time)" >&2
 	@$(INSTALL) -r requirements.lock

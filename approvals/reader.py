@@ -135,7 +135,7 @@ def build_displayable_change(row: ChangeRow, decisions: Sequence[SignedDecision]
         json.dumps(change.to_json(), ensure_ascii=False, allow_nan=False).encode()
         if change.restricted_reason:
             change.restricted_reason.transform(lambda text: text.encode().decode())
-    except (ValueError, OverflowError, RecursionError):
+    except ValueError, OverflowError, RecursionError:
         raise BadInput(f"{row.id} holds no change that can be shown") from None
     return change
 

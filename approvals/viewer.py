@@ -107,7 +107,7 @@ class ChangeViewer(ChangeReader):
         def is_visible(row: ChangeRow) -> bool:
             try:
                 return can_read_change(effective_policy, principal, row)
-            except (BadInput, UnknownName):
+            except BadInput, UnknownName:
                 return False
 
         def is_listed(row: ChangeRow) -> bool:

@@ -128,7 +128,7 @@ class Worker:
     def _run_step_and_log_errors(self, step: Callable[..., object], *args: object) -> None:
         try:
             step(*args)
-        except (TransitionNotAllowed, RetryLater):
+        except TransitionNotAllowed, RetryLater:
             pass  # Another worker did this step first, or the step may not run yet.
         except InterlockError as error:
             self._problems.append(error.message)

@@ -16,14 +16,10 @@ import threading
 from collections.abc import Callable, Iterable, Iterator
 from contextlib import AbstractContextManager, contextmanager, suppress
 from contextvars import ContextVar, copy_context
-from typing import Generic, TypeVar
 
 from interlock.core.call_order import Branch
 from interlock.core.context_variables import set_for_block
 from interlock.core.errors import InterlockError
-
-T = TypeVar("T")
-R = TypeVar("R")
 
 
 class Stopped(Exception):
@@ -98,7 +94,7 @@ def sleep_unless_stopped(seconds: float) -> None:
     (get_current_stop_signal() or Stop()).wait(seconds)
 
 
-def map_in_threads(function: Callable[[T], R], items: Iterable[T], max_workers: int) -> list[R]:
+def map_in_threads[T, R](function: Callable[[T], R], items: Iterable[T], max_workers: int) -> list[R]:
     """Call `function` on each item in parallel, and return the results in order.
 
     At most `max_workers` threads run at once, and they inherit the caller's context. Ctrl-C stops them all.
@@ -128,7 +124,7 @@ def map_in_threads(function: Callable[[T], R], items: Iterable[T], max_workers: 
             branch.merge()
 
 
-class BackgroundCall(Generic[R]):
+class BackgroundCall[R]:
     """Runs a function in a thread that inherits the caller's context and stops when the caller is stopped.
 
     Evidence that the function reads is numbered when the result is taken.
@@ -183,7 +179,7 @@ class BackgroundCall(Generic[R]):
             self._finished.set()
 
 
-def call_with_timeout(seconds: float, read: Callable[[], R]) -> R:
+def call_with_timeout[R](seconds: float, read: Callable[[], R]) -> R:
     """Call `read` and cancel it after `seconds`, which may be infinite.
 
     Raises TimeoutError if the time runs out, and Stopped if the running work is cancelled first.
@@ -206,7 +202,7 @@ def call_with_timeout(seconds: float, read: Callable[[], R]) -> R:
         timer.cancel()
 
 
-def iter_until_stopped(steps: Iterable[T]) -> Iterator[T]:
+def iter_until_stopped[T](steps: Iterable[T]) -> Iterator[T]:
     """Yield the steps of a long computation. Raises Stopped before the first step after a cancellation."""
     for step in steps:
         raise_if_stopped()

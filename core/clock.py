@@ -65,7 +65,7 @@ def parse_epoch_time(number: object) -> datetime:
         raise ValueError(f"{number!r} is not an epoch time")
     try:
         return datetime.fromtimestamp(number / 1000 if abs(number) > _MILLISECONDS_THRESHOLD else number, UTC)
-    except (OverflowError, OSError):
+    except OverflowError, OSError:
         raise ValueError(f"{number!r} is out of range") from None
 
 

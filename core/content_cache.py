@@ -9,7 +9,7 @@ from __future__ import annotations
 import hashlib
 import os
 import threading
-from typing import Generic, TypeVar
+from typing import TypeVar
 
 _ValueT = TypeVar("_ValueT")
 _DIGEST_SALT = os.urandom(16)
@@ -23,7 +23,7 @@ def compute_content_key(content: str | bytes) -> bytes:
     return hashlib.blake2b(content, digest_size=20, salt=_DIGEST_SALT).digest()
 
 
-class ContentCache(Generic[_ValueT]):
+class ContentCache[ValueT]:
     """Keeps values of about `max_bytes` in total, and drops the older half when it is full. It is thread-safe."""
 
     def __init__(self, max_bytes: int) -> None:

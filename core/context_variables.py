@@ -9,7 +9,7 @@ _ValueT = TypeVar("_ValueT")
 
 
 @contextmanager
-def set_for_block(variable: ContextVar[_ValueT], value: _ValueT) -> Iterator[None]:
+def set_for_block[ValueT](variable: ContextVar[_ValueT], value: _ValueT) -> Iterator[None]:
     token = variable.set(value)
     try:
         yield

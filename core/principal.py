@@ -62,6 +62,6 @@ def local_principal() -> Principal:
     """
     try:
         name = getpass.getuser()
-    except (KeyError, OSError):
+    except KeyError, OSError:
         name = "unknown"
     return Principal(id=f"local:{_INVALID_NAME_CHARS_PATTERN.sub('_', name)}")

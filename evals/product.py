@@ -156,7 +156,7 @@ def _ask_runtime(runtime: Runtime, questions: Sequence[str]) -> Iterator[Answer]
     return (answered(runtime, Question(text, ASKER, conversation=conversation)) for text in questions)
 
 
-def asks_product(suite: Callable[..., _Returned]) -> Callable[..., _Returned]:
+def asks_product[Returned](suite: Callable[..., _Returned]) -> Callable[..., _Returned]:
     """Give a suite the options `--model`, `--base-url`, `--program` and `--commit`, as its argument `product`."""
 
     @click.option(

@@ -64,7 +64,7 @@ class Scored:
 Suite = Callable[..., Iterable[Scored | str]]
 
 
-def read_cases(path: Path, case: type[_Case], *, under: str = "") -> list[_Case]:
+def read_cases[Case: StrictModel](path: Path, case: type[_Case], *, under: str = "") -> list[_Case]:
     """The cases of a file: JSON lines, or a YAML list, which may stand `under` a key."""
     text = path.read_text(encoding="utf-8")
     if path.suffix == ".jsonl":

@@ -177,7 +177,7 @@ def _inspect_directory_entry(root: Path, file: Path) -> SourceFile | FileWarning
         if resolved_path != file and not any(part.startswith("..") for part in parts):
             return None  # the walk also finds the target under its own name
         return _build_source_file_from_stat(path, parts, resolved_path.lstat())
-    except (OSError, RuntimeError):
+    except OSError, RuntimeError:
         return FileWarning(path, "not read: a broken symlink or a file that went away")
 
 

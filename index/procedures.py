@@ -132,7 +132,7 @@ class _Selection:
         numbers = self._numbers.difference(self.main_lines)
         starts = sorted(number for number in numbers if number - 1 not in numbers)
         stops = sorted(number + 1 for number in numbers if number + 1 not in numbers)
-        return list(map(range, starts, stops))
+        return list(map(range, starts, stops, strict=False))
 
     def _add_lines(self, block: range, reserved_bytes: int) -> bool:
         if self._offsets[block.stop] - self._offsets[block.start] > self._max_bytes:

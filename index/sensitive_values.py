@@ -295,7 +295,7 @@ def _hide_json_values(content: bytes, names: set[str], build_marker: Callable[[s
             continue
         try:
             value, end = json.JSONDecoder().raw_decode(text, match.end())
-        except (ValueError, RecursionError):
+        except ValueError, RecursionError:
             return None
         is_declaration = isinstance(value, dict) and any(value.get(mark) is True for mark in _MARKS)
         # Code must stay valid, because it is evaluated.

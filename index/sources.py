@@ -67,7 +67,9 @@ def read_supported_file(root: Path, file: SourceFile) -> bytes | FileWarning:
     return folders.read_file_bytes(root, file, formats.select_file_reader(file.path)[1])
 
 
-def iter_with_office_batches(files: Iterable[tuple[_Key, str, bytes]]) -> Iterator[tuple[_Key, str, bytes]]:
+def iter_with_office_batches[Key](
+    files: Iterable[tuple[_Key, str, bytes]],
+) -> Iterator[tuple[_Key, str, bytes]]:
     """Pass on files, each with a key, its name and its content.
 
     Office files come later, in batches that were converted together, so reading them starts no process.
@@ -135,7 +137,7 @@ def extract_redacted_lines(path: str, content: bytes, redact: RedactText) -> Red
     if len(lines) != text.count("\n") + 1:
         return FileWarning(path, "not read: redaction did not keep its lines")
     if is_office_file:
-        lines = list(map(blank_hidden_cells, extracted.text.split("\n"), lines))
+        lines = list(map(blank_hidden_cells, extracted.text.split("\n"), lines, strict=False))
     return RedactedLines(lines, warnings)
 
 

@@ -110,7 +110,7 @@ def _find_arrow(values: str) -> int | None:
         return values.index(_ARROW)
     try:
         _, position = json.JSONDecoder().raw_decode(values)
-    except (ValueError, RecursionError):
+    except ValueError, RecursionError:
         return None
     return position if values.startswith(_ARROW, position) else None
 

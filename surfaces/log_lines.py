@@ -18,7 +18,7 @@ def format_log_line(line: str) -> str:
     prefix, brace, remainder = line.partition("{")
     try:
         fields: dict[str, JsonValue] = json.loads(brace + remainder, parse_float=str)
-    except (ValueError, RecursionError):
+    except ValueError, RecursionError:
         return line
     timestamp = _take_text_field(fields, _TIME_FIELDS)
     level = _take_text_field(fields, _LEVEL_FIELDS)

@@ -11,7 +11,7 @@ from __future__ import annotations
 from abc import ABC, abstractmethod
 from collections.abc import Collection, Mapping
 from copy import copy
-from typing import ClassVar, Generic, Self, TypeVar
+from typing import ClassVar, Self
 
 from interlock.core.errors import PolicyDenied, UnknownName
 from interlock.core.evidence.provenance import CallRecord
@@ -24,10 +24,8 @@ from interlock.core.policy.groups import (
     resolve_groups,
 )
 
-SourceT = TypeVar("SourceT")
 
-
-class NamedSources(ABC, Generic[SourceT]):
+class NamedSources[SourceT](ABC):
     """The base of the tool backends that hold named sources. `names` are those that the user may read."""
 
     noun: ClassVar[str]

@@ -839,7 +839,9 @@ def _add_cluster_to_query_locators(locators: tuple[Locator, ...], cluster: str) 
     )
 
 
-def validate_tool_arguments(tool_name: str, model: type[_ModelT], args: Mapping[str, JsonValue]) -> _ModelT:
+def validate_tool_arguments[ModelT: BaseModel](
+    tool_name: str, model: type[_ModelT], args: Mapping[str, JsonValue]
+) -> _ModelT:
     """Validate the arguments against the tool's model, and return the model instance.
 
     Raises UnknownName or BadInput, which names the first wrong argument.

@@ -10,7 +10,7 @@ import json
 from abc import ABC, abstractmethod
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass
-from typing import ClassVar, Generic, Literal, Protocol, Self, TypeVar, runtime_checkable
+from typing import ClassVar, Literal, Protocol, Self, TypeVar, runtime_checkable
 
 from pydantic import ConfigDict, JsonValue
 
@@ -170,7 +170,7 @@ class Context(Protocol):
         """
 
 
-class Tool(ABC, Generic[ArgsT]):
+class Tool[ArgsT: Args](ABC):
     """A read-only operation with typed arguments."""
 
     name: ClassVar[str]

@@ -8,7 +8,7 @@ from __future__ import annotations
 from abc import abstractmethod
 from dataclasses import dataclass
 from datetime import datetime
-from typing import Annotated, Generic, TypeVar
+from typing import Annotated
 
 from pydantic import BaseModel, ConfigDict, Field, JsonValue, PlainSerializer, ValidationError
 
@@ -24,7 +24,6 @@ OMIT_DEFAULTS = PlainSerializer(
     lambda model: model.model_dump(mode="json", exclude_defaults=True), when_used="unless-none"
 )
 WholeSecondTime = Annotated[datetime, PlainSerializer(format_time)]
-DataT = TypeVar("DataT", bound=BaseModel)
 
 
 class ToolData(LazyModel):
@@ -38,7 +37,7 @@ class ToolData(LazyModel):
 
 
 @dataclass(frozen=True)
-class TypedResult(Generic[DataT]):
+class TypedResult[DataT: BaseModel]:
     """A `Result` whose data is a model."""
 
     kind: EvidenceKind
@@ -52,7 +51,7 @@ class TypedResult(Generic[DataT]):
     echoes: tuple[str, ...] | None = None
 
 
-class TypedTool(Tool[ArgsT], Generic[ArgsT, DataT]):
+class TypedTool[ArgsT: Args, DataT: BaseModel](Tool[ArgsT]):
     """A read-only operation with typed arguments and typed data."""
 
     data: type[DataT]

@@ -134,7 +134,7 @@ def _format_numbered_steps(part: Steps) -> list[str]:
 
 def align_rows(rows: Sequence[Sequence[str]]) -> list[str]:
     widths = [max(map(len, column)) for column in zip(*rows, strict=True)]
-    return ["  ".join(map(str.ljust, row, widths)).rstrip() for row in rows]
+    return ["  ".join(map(str.ljust, row, widths, strict=False)).rstrip() for row in rows]
 
 
 def _render_aligned_table(table: Table, max_lines: int | None) -> list[str]:

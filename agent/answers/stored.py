@@ -45,7 +45,7 @@ def parse_stored_answer(record: Mapping[str, JsonValue]) -> StoredAnswer:
         fields = {name: value for name, value in record.items() if name in StoredAnswer.model_fields}
         defaults = {**EMPTY_ANSWER_FIELDS, "sections": _parse_text_sections(record)}
         return StoredAnswer.model_validate({**defaults, **fields, "calls": read_call_records(record)})
-    except (ValueError, AttributeError):  # The second one is raised if the record is no JSON object.
+    except ValueError, AttributeError:  # The second one is raised if the record is no JSON object.
         notice = {"mode": _UNREADABLE, "brief": UNREADABLE_TEXT, "answer": UNREADABLE_TEXT}
         return StoredAnswer.model_validate(
             {**EMPTY_ANSWER_FIELDS, **notice, "calls": [CallRecord(_UNREADABLE)]}

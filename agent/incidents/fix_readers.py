@@ -102,5 +102,5 @@ def _has_open_sources(runtime: HasApprovals, change: Change) -> bool:
 def _find_change(runtime: HasApprovals, change_id: str) -> Change | None:
     try:
         return runtime.approvals.change_client.get_redacted_change(change_id) if runtime.approvals else None
-    except (NotFound, BadInput, UnknownName):
+    except NotFound, BadInput, UnknownName:
         return None

@@ -48,7 +48,7 @@ def _find_incident_to_quote(
         if summary.conversation and not (has_model and has_later_alerts):
             return None
         return client.get(question.principal, incident_id)
-    except (NotFound, PolicyDenied):
+    except NotFound, PolicyDenied:
         return None
 
 

@@ -101,7 +101,7 @@ class IncidentWorker:
             except Unreachable:
                 self._update_chat_thread(incident_id)
                 raise
-            except (LeaseLost, StoreFailed):
+            except LeaseLost, StoreFailed:
                 raise
             except InterlockError:
                 pass  # the reason is stored on the incident, and a retry would fail the same way

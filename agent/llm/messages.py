@@ -7,7 +7,6 @@ from __future__ import annotations
 
 import re
 from collections.abc import Sequence
-from typing import TypeVar
 
 from langchain.agents.middleware import ModelRequest
 from langchain_core.messages import AIMessage, AnyMessage, BaseMessage, ToolMessage
@@ -35,7 +34,6 @@ AUTHOR_KEY = "interlock_model"
 """The key in a reply's metadata that names the model that wrote it. The answers of earlier turns lack it."""
 GATEWAY_REASONING_KEY = "gateway_reasoning"
 OMITTED_ANSWER = "(This answer is left out to save space.)"
-MessageT = TypeVar("MessageT", bound=BaseMessage)
 
 
 def add_prompt_cache_markers(request: ModelRequest, model_id: str) -> ModelRequest:
@@ -169,6 +167,8 @@ def trim_history_and_evidence(
     return trimmed_messages, omissions
 
 
-def _add_cache_marker(message: MessageT, marker: tuple[str, object] = _CLAUDE_MARKER) -> MessageT:
+def _add_cache_marker[MessageT: BaseMessage](
+    message: MessageT, marker: tuple[str, object] = _CLAUDE_MARKER
+) -> MessageT:
     block = dict([("type", "text"), ("text", str(message.text)), marker])
     return message.model_copy(update={"content": [block]}) if message.text else message

@@ -88,7 +88,7 @@ class Retry(AgentMiddleware):
             model = calls.open_current_model()
             try:
                 response = handler(request.override(model=model))
-            except (InterlockError, Stopped):
+            except InterlockError, Stopped:
                 raise
             except Exception as error:
                 if note_refused_default(model, error):

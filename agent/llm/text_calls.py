@@ -36,7 +36,7 @@ def convert_text_to_tool_calls(message: AIMessage, text: str, tool_names: Collec
         return message
     try:
         calls = [_parse_tool_call(raw_call) for raw_call in _parse_concatenated_json(body)]
-    except (ValueError, KeyError, TypeError, AttributeError, RecursionError):
+    except ValueError, KeyError, TypeError, AttributeError, RecursionError:
         raise ModelFailed(Failure.BROKEN, "it wrote a tool call as text that cannot be read") from None
     return AIMessage("", tool_calls=calls, usage_metadata=message.usage_metadata)
 

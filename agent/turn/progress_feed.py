@@ -7,18 +7,14 @@ from collections.abc import Callable, Generator
 from contextvars import copy_context
 from dataclasses import dataclass
 from queue import SimpleQueue
-from typing import Generic, TypeVar
-
-EventT = TypeVar("EventT")
-ResultT = TypeVar("ResultT")
 
 
 @dataclass(frozen=True)
-class _Done(Generic[ResultT]):
+class _Done[ResultT]:
     result: ResultT
 
 
-def stream_events_from_thread(
+def stream_events_from_thread[EventT, ResultT](
     work: Callable[[Callable[[EventT], None]], ResultT],
 ) -> Generator[EventT, None, ResultT]:
     """Run `work` in a thread and yield its events as they arrive.

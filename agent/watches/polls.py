@@ -141,7 +141,7 @@ def _iter_observations(
                 "object",
                 check_watch_condition(watch.until, watch.cluster, call_tool, redactor, since=watch.created),
             )
-        except (PolicyDenied, Forbidden, NotFound, StoreFailed, ChatAway):
+        except PolicyDenied, Forbidden, NotFound, StoreFailed, ChatAway:
             raise
         except InterlockError:
             yield (
@@ -151,7 +151,7 @@ def _iter_observations(
     if watch.number:
         try:
             yield "number", check_watched_number(watch.number, watch.cluster, call_tool)
-        except (PolicyDenied, Forbidden, StoreFailed, ChatAway):
+        except PolicyDenied, Forbidden, StoreFailed, ChatAway:
             raise
         except InterlockError:
             yield "number", Observation("waiting", f"{watch.number.title} could not be read.", is_unread=True)

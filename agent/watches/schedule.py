@@ -31,7 +31,7 @@ def parse_cron_schedule(cron: str, zone: str, now: datetime) -> Schedule:
     """
     try:
         ZoneInfo(zone)
-    except (ZoneInfoNotFoundError, ValueError, OSError):
+    except ZoneInfoNotFoundError, ValueError, OSError:
         raise BadInput(
             f"there is no time zone {zone}", hint="name one such as Europe/Berlin or UTC"
         ) from None

@@ -8,10 +8,9 @@ from __future__ import annotations
 
 import re
 from dataclasses import replace
-from typing import Annotated, Self
+from typing import Annotated, Self, override
 
 from pydantic import Field, JsonValue, StringConstraints, model_validator
-from typing_extensions import override
 
 from interlock.approvals.framework.action import Action
 from interlock.approvals.framework.context import ActionContext, ObservedState
@@ -174,7 +173,7 @@ class ArgoCdSync(Action[SyncArgs]):
             )
         synced_revisions = list_sync_revisions(operation_state.get_child("syncResult"))
         is_synced = len(synced_revisions) == len(args.requested_revisions) and all(
-            map(_matches_requested_revision, synced_revisions, args.requested_revisions)
+            map(_matches_requested_revision, synced_revisions, args.requested_revisions, strict=False)
         )
         revision_summary = ", ".join(
             f"{synced_revision} of {requested_revision}"

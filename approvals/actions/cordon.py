@@ -2,8 +2,9 @@
 
 from __future__ import annotations
 
+from typing import override
+
 from pydantic import Field
-from typing_extensions import override
 
 from interlock.approvals.framework.context import ActionContext, ObservedState
 from interlock.approvals.framework.field_merge import Document

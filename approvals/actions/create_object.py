@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 from dataclasses import replace
+from typing import override
 
 from pydantic import JsonValue
-from typing_extensions import override
 
 from interlock.approvals.edit_settings import KindGrant
 from interlock.approvals.edits.action import ContentEdit, check_written_fields, require_allowed_content

@@ -2,8 +2,9 @@
 
 from __future__ import annotations
 
+from typing import override
+
 from pydantic import JsonValue
-from typing_extensions import override
 
 from interlock.approvals.actions.cronjob_suspend import CronJobArgs
 from interlock.approvals.framework.context import ActionContext, ObservedState

@@ -3,8 +3,7 @@
 from __future__ import annotations
 
 from dataclasses import replace
-
-from typing_extensions import override
+from typing import override
 
 from interlock.approvals.edits.arguments import EditArgs
 from interlock.approvals.edits.content import read_content

@@ -6,9 +6,9 @@ It cordons the node, then evicts its pods one at a time as their disruption budg
 from __future__ import annotations
 
 from datetime import timedelta
+from typing import override
 
 from pydantic import Field, JsonValue
-from typing_extensions import override
 
 from interlock.approvals.actions.cordon import NodeArgs
 from interlock.approvals.framework.action import retry_on_conflict

@@ -5,10 +5,9 @@
 
 from __future__ import annotations
 
-from typing import ClassVar, NoReturn
+from typing import ClassVar, NoReturn, override
 
 from pydantic import Field
-from typing_extensions import override
 
 from interlock.approvals.framework.action import Action
 from interlock.approvals.framework.blast_radius import BlastRadius

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing_extensions import override
+from typing import override
 
 from interlock.approvals.framework.context import ObservedState
 from interlock.approvals.framework.pods import PodArgs, PodRemovalAction

@@ -5,10 +5,9 @@ Argo CD's `automated` is removed, because only 3.1 and later know `automated.ena
 
 from __future__ import annotations
 
-from typing import Literal, TypeVar
+from typing import Literal, TypeVar, override
 
 from pydantic import Field, JsonValue
-from typing_extensions import override
 
 from interlock.approvals.framework.context import ActionContext, ObservedState
 from interlock.approvals.framework.errors import NothingToDo

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from dataclasses import replace
+from typing import override
 
 from pydantic import JsonValue
-from typing_extensions import override
 
 from interlock.approvals.edits.action import ContentEdit, check_written_fields, require_allowed_content
 from interlock.approvals.edits.arguments import PatchObjectArgs

@@ -8,10 +8,9 @@ from collections.abc import Mapping, Sequence
 from contextlib import suppress
 from dataclasses import replace
 from itertools import pairwise
-from typing import Any, Literal, Self, TypeVar
+from typing import Any, Literal, Self, TypeVar, override
 
 from pydantic import Field, JsonValue, model_validator
-from typing_extensions import override
 
 from interlock.approvals.actions import hpa_limits, rollout_undo, scale, set_image, set_resources
 from interlock.approvals.forge_writes import DEFAULT_BRANCH_PREFIX

@@ -8,10 +8,9 @@ the signature covers the exact bytes and that preview, and nothing is pushed bef
 from __future__ import annotations
 
 from collections.abc import Collection, Mapping, Sequence
-from typing import Annotated
+from typing import Annotated, override
 
 from pydantic import Field, JsonValue, StringConstraints
-from typing_extensions import override
 
 from interlock.approvals.framework.blast_radius import BlastRadius
 from interlock.approvals.framework.context import EMPTY_OBJECT, ActionContext, ObservedState

@@ -3,10 +3,9 @@
 from __future__ import annotations
 
 import posixpath
-from typing import Literal
+from typing import Literal, override
 
 from pydantic import Field
-from typing_extensions import override
 
 from interlock.approvals.framework.context import EMPTY_OBJECT, ActionContext, ObservedState
 from interlock.approvals.framework.model import ActionArgs, Target, UndoRequest

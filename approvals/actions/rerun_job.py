@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 from contextlib import suppress
+from typing import override
 
 from pydantic import JsonValue
-from typing_extensions import override
 
 from interlock.approvals.edits.grants import reject_own_object
 from interlock.approvals.framework.context import ActionContext, ObservedState

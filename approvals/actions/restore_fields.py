@@ -10,9 +10,9 @@ from collections.abc import Sequence
 from dataclasses import replace
 from datetime import datetime
 from functools import cached_property
+from typing import override
 
 from pydantic import JsonValue, TypeAdapter
-from typing_extensions import override
 
 from interlock.approvals.framework.action import Action
 from interlock.approvals.framework.blast_radius import BlastRadius

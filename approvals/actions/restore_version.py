@@ -13,10 +13,9 @@ from __future__ import annotations
 import json
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
-from typing import Literal, Self
+from typing import Literal, Self, override
 
 from pydantic import Field, JsonValue, model_validator
-from typing_extensions import override
 
 from interlock.approvals.edits.effect_risk import assess_effect
 from interlock.approvals.framework.action import Action, VersionFinder

@@ -6,9 +6,9 @@ The workload's update strategy replaces every pod.
 from __future__ import annotations
 
 from datetime import datetime
+from typing import override
 
 from pydantic import Field
-from typing_extensions import override
 
 from interlock.approvals.framework.context import ActionContext, ObservedState
 from interlock.approvals.framework.field_checks import require_restartable_workload

@@ -4,8 +4,9 @@ does.
 
 from __future__ import annotations
 
+from typing import override
+
 from pydantic import Field, JsonValue
-from typing_extensions import override
 
 from interlock.approvals.framework.context import ActionContext, ObservedState
 from interlock.approvals.framework.model import EffectStatus, WriteIntent, build_effect_status

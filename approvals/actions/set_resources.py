@@ -2,10 +2,9 @@
 
 from __future__ import annotations
 
-from typing import Annotated, Literal, Self
+from typing import Annotated, Literal, Self, override
 
 from pydantic import AfterValidator, Field, model_validator
-from typing_extensions import override
 
 from interlock.approvals.framework.context import ActionContext, ObservedState
 from interlock.approvals.framework.field_merge import Document, iter_patch_operations, merge_fields

@@ -4,10 +4,9 @@ from __future__ import annotations
 
 import re
 from datetime import datetime, timedelta
-from typing import Self
+from typing import Self, override
 
 from pydantic import BaseModel, ConfigDict, Field, JsonValue, model_validator
-from typing_extensions import override
 
 from interlock.approvals.framework.action import Action
 from interlock.approvals.framework.blast_radius import BlastRadius

@@ -4,10 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Callable, Mapping
 from datetime import datetime
-from typing import NoReturn
+from typing import NoReturn, override
 
 from pydantic import JsonValue
-from typing_extensions import override
 
 from interlock.approvals.framework.action import Action, VersionFinder
 from interlock.approvals.framework.context import ActionContext, ObservedState

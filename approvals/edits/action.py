@@ -3,10 +3,9 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from typing import TypeVar
+from typing import TypeVar, override
 
 from pydantic import JsonValue
-from typing_extensions import override
 
 from interlock.approvals.edits.arguments import EditArgs
 from interlock.approvals.edits.content import build_readable_diff

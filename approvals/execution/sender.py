@@ -94,7 +94,7 @@ class SignedSender:
         self._sent_digests.add(write_digest)
         try:
             return self._call_mutator(stamped_write, resource_version)
-        except (NotSent, ApiStatusError):
+        except NotSent, ApiStatusError:
             self._sent_digests.remove(write_digest)  # Nothing was changed, so the action may try again.
             raise
 

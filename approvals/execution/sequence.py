@@ -274,10 +274,10 @@ class SequenceRun:
                 record_intent=store_intent,
                 allow_owned=self._validated.allow_owned,
             )
-        except (NotSent, ApiStatusError, Stale):
+        except NotSent, ApiStatusError, Stale:
             self._store_record(step, replace(planned_record, stage="not made"))
             raise
-        except (StoreFailed, RunInterrupted):
+        except StoreFailed, RunInterrupted:
             raise
         except InterlockError as error:
             if self._records[index].stage == "sending":

@@ -54,7 +54,7 @@ def unpack_repository_archive(archive: bytes, repository: str) -> Snapshot:
                     files[path] = content.read()
                     if member.mode & stat.S_IXUSR:
                         executable_paths.add(path)
-    except (tarfile.TarError, zlib.error, EOFError):
+    except tarfile.TarError, zlib.error, EOFError:
         raise Unreachable(f"the archive of {repository} cannot be read") from None
     return Snapshot(files, links, frozenset(executable_paths))
 
@@ -84,7 +84,7 @@ def unpack_repository_zip(archive: bytes, repository: str) -> Snapshot:
                     files[path] = content
                     if member.external_attr >> 16 & stat.S_IXUSR:
                         executable_paths.add(path)
-    except (zipfile.BadZipFile, zlib.error, EOFError, RuntimeError, ValueError):
+    except zipfile.BadZipFile, zlib.error, EOFError, RuntimeError, ValueError:
         raise Unreachable(f"the archive of {repository} cannot be read") from None
     return Snapshot(files, links, frozenset(executable_paths))
 

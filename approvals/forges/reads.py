@@ -11,12 +11,11 @@ from abc import ABC, abstractmethod
 from collections.abc import Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from functools import cached_property
-from typing import Literal
+from typing import Literal, override
 from urllib.parse import quote
 
 from cachetools.func import ttl_cache
 from pydantic import JsonValue
-from typing_extensions import override
 
 from interlock.approvals.forges.archive_cache import ArchiveCache
 from interlock.approvals.forges.endpoints import build_forge_read_service
@@ -85,7 +84,7 @@ class ForgeRepository(ABC):
         """Return None if the forge's plan has no rules, or the token may not read them."""
         try:
             return self._fetch_json(path, params)
-        except (BadInput, Forbidden):
+        except BadInput, Forbidden:
             return None
 
     @contextmanager

@@ -13,7 +13,7 @@ from collections.abc import Callable, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import replace
 from datetime import datetime
-from typing import TYPE_CHECKING, ClassVar, Generic, TypeVar
+from typing import TYPE_CHECKING, ClassVar
 
 from pydantic import JsonValue, ValidationError
 
@@ -83,7 +83,6 @@ from interlock.core.strict_model import drop_null_options
 if TYPE_CHECKING:
     from interlock.core.history.versions import ObjectVersion
 
-T = TypeVar("T")
 VersionFinder = Callable[[Target, str], "ObjectVersion"]
 """Returns the recorded version with an id. Raises NotFound if the requester sees no such version."""
 CODE_NOT_CHECKED_NOTE = "nothing that the cluster names; no code was looked at"
@@ -95,7 +94,7 @@ every second may cause a few conflicts, and each step of an autoscaler is follow
 """
 
 
-class Action(ABC, Generic[ArgsT]):
+class Action[ArgsT: ActionArgs](ABC):
     """One kind of change in the action catalogue."""
 
     name: ClassVar[str]
@@ -365,7 +364,7 @@ class Action(ABC, Generic[ArgsT]):
             return "applied"
         try:
             observed = self._observe_target(args, context)
-        except (BadInput, NotFound):
+        except BadInput, NotFound:
             return "unknown"
         write = self.write(args, observed)
         if isinstance(write, Create):
@@ -571,7 +570,7 @@ def _count_autoscaled_pods(subject: KubeObject) -> int:
     return subject.get_int("status", "currentReplicas") or 0
 
 
-def retry_on_conflict(attempt: Callable[[], T]) -> T:
+def retry_on_conflict[T](attempt: Callable[[], T]) -> T:
     """Call `attempt` and return its result, trying up to `MAX_CONFLICT_ATTEMPTS` times on a Conflict.
 
     A conflict means that the object changed between the attempt's read and its write, and that nothing was

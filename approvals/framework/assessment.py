@@ -4,8 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
-
-from typing_extensions import override
+from typing import override
 
 from interlock.approvals.framework.context import ActionContext
 from interlock.approvals.framework.label_grants import iter_label_grants

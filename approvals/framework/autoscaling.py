@@ -84,7 +84,7 @@ def _list_autoscalers(subject: KubeObject, context: ActionContext) -> list[KubeO
         scaled_names.add(subject.controller)
     try:
         listing = context.cluster.list_objects("horizontalpodautoscalers.autoscaling", subject.namespace)
-    except (Forbidden, NotFound, NotServed):
+    except Forbidden, NotFound, NotServed:
         return []
     autoscalers = []
     for autoscaler in listing.objects:

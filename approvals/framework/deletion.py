@@ -2,8 +2,9 @@
 
 from __future__ import annotations
 
+from typing import override
+
 from pydantic import JsonValue
-from typing_extensions import override
 
 from interlock.approvals.framework.action import Action
 from interlock.approvals.framework.context import ActionContext, ObservedState

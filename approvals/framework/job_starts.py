@@ -3,9 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from typing import Literal
-
-from typing_extensions import override
+from typing import Literal, override
 
 from interlock.approvals.framework.action import Action
 from interlock.approvals.framework.context import ActionContext, ObservedState

@@ -76,7 +76,7 @@ def find_managing_system(context: ActionContext, subject: KubeObject) -> Managed
         )
     except NotServed:
         return owner
-    except (BadInput, Forbidden, PolicyDenied):
+    except BadInput, Forbidden, PolicyDenied:
         name = subject.labels.get(DEFAULT_TRACKING_LABEL)
         if not name or subject.controller or (owner and owner.system == "helm"):
             return owner

@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 from datetime import timedelta
+from typing import override
 
 from pydantic import JsonValue
-from typing_extensions import override
 
 from interlock.approvals.framework.action import Action
 from interlock.approvals.framework.blast_radius import BlastRadius, build_blast_radius, is_pod_ready

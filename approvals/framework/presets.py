@@ -6,8 +6,7 @@ A preset needs no grant in `approvals.edits`, because `permits` lists its fields
 from __future__ import annotations
 
 from abc import abstractmethod
-
-from typing_extensions import override
+from typing import override
 
 from interlock.approvals.framework.action import Action
 from interlock.approvals.framework.context import ActionContext, ObservedState

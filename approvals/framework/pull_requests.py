@@ -17,9 +17,9 @@ from abc import abstractmethod
 from collections.abc import Callable
 from dataclasses import replace
 from functools import partial
+from typing import override
 
 from pydantic import JsonValue
-from typing_extensions import override
 
 from interlock.approvals.forge_writes import (
     DEFAULT_BRANCH_PREFIX,

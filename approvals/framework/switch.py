@@ -2,9 +2,7 @@
 
 from __future__ import annotations
 
-from typing import ClassVar
-
-from typing_extensions import override
+from typing import ClassVar, override
 
 from interlock.approvals.framework.context import ActionContext, ObservedState
 from interlock.approvals.framework.field_merge import Document

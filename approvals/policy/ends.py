@@ -117,7 +117,7 @@ def resolve_end_time(until: str, now: datetime, *, counted_from: datetime | None
         else:
             durations = map(parse_duration, re.split(r"(?<=[a-z])(?=\d)", until))
             end_time = sum(durations, timedelta()) + (counted_from or now)
-    except (ValueError, BadInput):
+    except ValueError, BadInput:
         hint = "write a duration such as 90m, 1h30m or 3d, or a time such as 2027-01-05T18:00:00Z"
         raise BadInput("`until` is no duration and no time", hint=hint) from None
     if not now < end_time <= now + MAX_END_DISTANCE:

@@ -125,7 +125,7 @@ def _read_reached_namespaces(preview: Preview, context: ActionContext) -> tuple[
         if not written_namespaces or concerns_node_access(preview, context.cluster):
             return ()
         return tuple(sorted({*written_namespaces, *collect_addressed_namespaces(preview, context.cluster)}))
-    except (Forbidden, NotServed):
+    except Forbidden, NotServed:
         return ()
 
 

@@ -122,7 +122,7 @@ def _has_lost_requester(row: ChangeRow, effective_policy: EffectivePolicy) -> bo
         proposal = row.load_proposal()
         if proposal.policy != effective_policy.version:
             require_requester_still_authorized(proposal, effective_policy)
-    except (PolicyDenied, Unreachable):  # The next pass asks again, and so does every vote.
+    except PolicyDenied, Unreachable:  # The next pass asks again, and so does every vote.
         return False
     except ProposalInvalid:
         return True

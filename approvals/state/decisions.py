@@ -140,7 +140,7 @@ class Signer:
         try:
             self._key.public_key().verify(bytes.fromhex(signed_decision.signature), signed_decision.body)
             return _DECISION_ADAPTER.validate_python(json.loads(signed_decision.body))
-        except (InvalidSignature, ValueError):
+        except InvalidSignature, ValueError:
             raise PolicyDenied("a decision on this change was not made here", rule="signature") from None
 
     def compute_write_digest(self, nonce: str, write: OutgoingWrite) -> Digest:
@@ -168,7 +168,7 @@ class Signer:
         try:
             signature = bytes.fromhex(str(seal))
             self._key.public_key().verify(signature, _build_seal_payload(seal_kind, change_id, digest, body))
-        except (InvalidSignature, ValueError):
+        except InvalidSignature, ValueError:
             raise PolicyDenied(
                 f"the {seal_kind} of this change was not made here", rule="signature"
             ) from None

@@ -109,7 +109,7 @@ def _copy_secret_markers(value: JsonValue, redacted: JsonValue) -> JsonValue:
             for key, child in value.items()
         }
     if isinstance(value, list) and isinstance(redacted, list) and len(value) == len(redacted):
-        return [*map(_copy_secret_markers, value, redacted)]
+        return [*map(_copy_secret_markers, value, redacted, strict=False)]
     return value
 
 

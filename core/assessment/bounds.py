@@ -6,9 +6,9 @@ import re
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 from decimal import Decimal
+from typing import override
 
 from pydantic import JsonValue
-from typing_extensions import override
 
 from interlock.core.assessment.cluster import ClusterChange
 from interlock.core.assessment.live_objects import LiveObjects, Objects

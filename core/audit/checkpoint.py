@@ -130,7 +130,7 @@ def verify_checkpoint_signatures(
     for number, checkpoint in enumerate(checkpoints, start=1):
         try:
             public_key.verify(bytes.fromhex(checkpoint.signature), _build_signature_payload(checkpoint))
-        except (InvalidSignature, ValueError, BadInput):
+        except InvalidSignature, ValueError, BadInput:
             raise InterlockError(
                 f"checkpoint {number} ({checkpoint.at}) is not signed by the audit's key",
                 hint="if the key was replaced, verify older checkpoints with the older public key",
@@ -152,7 +152,7 @@ def parse_checkpoint(line: str, location: str) -> Checkpoint:
             field_name: str(document[field_name]) for field_name in ("head", "at", "key", "signature")
         }
         return Checkpoint(size=size, **text_fields)
-    except (ValueError, KeyError, TypeError):
+    except ValueError, KeyError, TypeError:
         raise InterlockError(f"{location} is not a checkpoint") from None
 
 

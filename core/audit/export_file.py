@@ -22,7 +22,7 @@ def verify_export(lines: Iterable[bytes]) -> Verification:
     for line in lines:
         try:
             head = _verify_line(line, record_count + 1, head)
-        except (ValueError, KeyError, TypeError, RecursionError):
+        except ValueError, KeyError, TypeError, RecursionError:
             problem = f"record {record_count + 1} is missing, or differs from what was recorded"
             return Verification(record_count, head, broken_at=record_count + 1, problem=problem)
         record_count += 1

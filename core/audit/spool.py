@@ -163,7 +163,7 @@ def _parse_spool_entry(line: bytes, previous_line: bytes) -> SpoolEntry:
     try:
         document: Mapping[str, JsonValue] = json.loads(line)
         at, kind, body = document["at"], document["kind"], document["body"]
-    except (ValueError, KeyError, TypeError):
+    except ValueError, KeyError, TypeError:
         return SpoolEntry("", "spool.unreadable", {"sha256": hashlib.sha256(line).hexdigest()}, "")
     body_fields = body if isinstance(body, dict) else {}
     broken_link_marker: dict[str, JsonValue] = (

@@ -261,7 +261,7 @@ class Discovery:
             return
         try:
             document = self._fetch_discovery_root(cache, "/api")
-        except (NotServed, Forbidden):
+        except NotServed, Forbidden:
             return
         if cache.is_aggregated:
             cache.types_by_group[""] = [

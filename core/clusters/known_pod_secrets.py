@@ -68,7 +68,7 @@ class _ClusterSecrets:
                         lambda: _list_permitted_objects(clusters[name], "pods", namespace, limit=1),
                     )
                 call_with_timeout(_LIST_SECONDS, lambda: self._read_secrets(clusters[name], namespace))
-            except (InterlockError, TimeoutError):
+            except InterlockError, TimeoutError:
                 self._retry_at = time.monotonic() + _RETRY_SECONDS
 
     def _read_secrets(self, reader: ClusterReads, namespace: str) -> None:
@@ -107,7 +107,7 @@ def _list_permitted_objects(
         return reader.list_objects(resource, namespace or None, limit=limit).objects
     except Forbidden:
         return None
-    except (NotFound, NotServed, UnknownName):  # a recording need not have every kind
+    except NotFound, NotServed, UnknownName:  # a recording need not have every kind
         return ()
 
 

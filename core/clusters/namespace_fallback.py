@@ -56,7 +56,7 @@ def cache_namespace_names(transport: Transport) -> Callable[[], tuple[str, ...] 
                 params["continue"] = page.get_text("metadata", "continue")
                 if not params["continue"]:
                     return tuple(sorted(names))
-        except (Forbidden, NotServed, NotFound):
+        except Forbidden, NotServed, NotFound:
             return None
 
     return fetch_names

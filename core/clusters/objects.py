@@ -96,7 +96,7 @@ class SharedDocument(dict[str, Any]):
         return self._metadata_document
 
 
-def cache_on_object(derive: Callable[[KubeObject], _Derived]) -> Callable[[KubeObject], _Derived]:
+def cache_on_object[Derived](derive: Callable[[KubeObject], _Derived]) -> Callable[[KubeObject], _Derived]:
     """Keep the result of a pure function for as long as its object lives. The result must not be modified."""
     key = f"{derive.__module__}.{derive.__qualname__}"
 

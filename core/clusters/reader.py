@@ -477,7 +477,7 @@ def _build_selector_params(selectors: Selectors) -> dict[str, str]:
     return {name: selector for name, selector in params.items() if selector}
 
 
-def _retry_once_if_expired(read: Callable[[], _Read]) -> _Read:
+def _retry_once_if_expired[Read](read: Callable[[], _Read]) -> _Read:
     try:
         return read()
     except Expired:

@@ -13,7 +13,7 @@ from __future__ import annotations
 import re
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
-from typing import Any, TypeAlias
+from typing import Any
 
 from pydantic import JsonValue
 
@@ -25,10 +25,10 @@ from interlock.core.gc_pause import pause_garbage_collection
 from interlock.core.redaction import Redactor
 from interlock.core.redaction.names import may_name_secret
 
-Record: TypeAlias = Mapping[str, JsonValue]
-TextFields: TypeAlias = "Mapping[str, TextFields | Callable[[str, JsonValue], bool] | None]"
+type Record = Mapping[str, JsonValue]
+type TextFields = Mapping[str, TextFields | Callable[[str, JsonValue], bool] | None]
 """By key: None for a text field, the text fields of a mapping or of each list entry, or a test for a map's entries."""
-_Scalar: TypeAlias = str | int | float | None
+type _Scalar = str | int | float | None
 _GENERATED_VALUE_PATTERN = re.compile(
     r"[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}Z|[0-9]{1,11}|(?:[0-9]{1,3}\.){3}[0-9]{1,3}"
     r"|[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}|containerd://[0-9a-f]{64}"
@@ -298,5 +298,5 @@ def _apply_changes(node: Any, template: Any, redacted: Any) -> Any:  # noqa: ANN
             for key, child in redacted.items()
         }
     if isinstance(template, list) and isinstance(redacted, list) and len(template) == len(redacted):
-        return list(map(_apply_changes, node, template, redacted))
+        return list(map(_apply_changes, node, template, redacted, strict=False))
     return redacted

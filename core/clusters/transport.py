@@ -64,7 +64,7 @@ class Reply:
         """
         try:
             document = large_json.parse_large_json(self.body)
-        except (ValueError, RecursionError):
+        except ValueError, RecursionError:
             document = None
         if not isinstance(document, dict):
             raise _build_shape_error()

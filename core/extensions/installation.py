@@ -96,7 +96,7 @@ class Installation:
     def _read_uv_tool_requirements(self) -> list[dict[str, Any]]:
         try:
             receipt = tomllib.loads((self.prefix / "uv-receipt.toml").read_text(encoding="utf-8"))
-        except (OSError, ValueError):
+        except OSError, ValueError:
             return []
         return [entry for entry in receipt.get("tool", {}).get("requirements", []) if isinstance(entry, dict)]
 

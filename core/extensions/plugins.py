@@ -99,7 +99,7 @@ def wrap_plugin_errors(plugin_name: str) -> Iterator[None]:
     """
     try:
         yield
-    except (InterlockError, Stopped):
+    except InterlockError, Stopped:
         raise
     except Exception as error:
         raise InterlockError(f"{plugin_name} failed: {type(error).__name__}: {error}") from None

@@ -98,7 +98,7 @@ class FileTree(Mapping[str, bytes]):
         )
 
 
-def skim_file(files: Files, path: str, read: Callable[[str, bytes], _ResultT]) -> _ResultT:
+def skim_file[ResultT](files: Files, path: str, read: Callable[[str, bytes], _ResultT]) -> _ResultT:
     """Return what a module-level function finds in a file. A `FileTree` remembers it.
 
     The function gets the content before its preparation, which spares the redaction of files that nobody will see.

@@ -118,7 +118,7 @@ def view_json(value: object) -> JsonView:
 def parse_json_or_none(text: str | bytes) -> JsonValue:
     try:
         value: JsonValue = json.loads(text)
-    except (ValueError, RecursionError):
+    except ValueError, RecursionError:
         return None
     return value
 

@@ -3,16 +3,13 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Mapping, Sequence
-from typing import TYPE_CHECKING, TypeVar
+from typing import TYPE_CHECKING
 
 if TYPE_CHECKING:
     from pydantic import JsonValue
 
-T = TypeVar("T")
-KeyT = TypeVar("KeyT")
 
-
-def group_items(items: Iterable[T], get_key: Callable[[T], KeyT]) -> dict[KeyT, list[T]]:
+def group_items[T, KeyT](items: Iterable[T], get_key: Callable[[T], KeyT]) -> dict[KeyT, list[T]]:
     """Group items by a key, in the order in which they come."""
     groups: dict[KeyT, list[T]] = {}
     for item in items:

@@ -44,7 +44,7 @@ def convert_to_type(value: Value, type_node: Node) -> Value:
         entries = iter_object_entries(member_types)
         return {name: convert_to_type(value.get(name), member_type) for name, member_type, _ in entries}
     if kind == "tuple" and isinstance(value, list):
-        return list(map(convert_to_type, value, list_element_nodes(member_types)))
+        return list(map(convert_to_type, value, list_element_nodes(member_types), strict=False))
     if kind == "map" and isinstance(value, Mapping):
         return dict(zip(value, _convert_elements(list(value.values()), member_types), strict=True))
     if kind in ("list", "set") and isinstance(value, list):

@@ -25,7 +25,7 @@ def call_terraform_function(name: str, arguments: Sequence[Value]) -> Value:
         return UNKNOWN  # Go and Python differ on letters such as ß
     try:
         return function(*arguments)
-    except (TypeError, ValueError, AttributeError):
+    except TypeError, ValueError, AttributeError:
         return UNKNOWN
 
 

@@ -89,7 +89,7 @@ def _parse_json_object(path: str, content: bytes, *, has_templates: bool) -> Blo
     text = decode_text(content, path)
     try:
         json.loads(text)
-    except (ValueError, RecursionError):
+    except ValueError, RecursionError:
         raise BadInput(f"{path} is not valid JSON") from None
     node = parse_expression(_JSON_TOKEN_PATTERN.sub(rewrite_token, text))
     if node is None or unwrap_expression(node).type != "object":

@@ -109,7 +109,7 @@ class ConfigScope:
             function = partial(self.configs.functions[name], self)
         try:
             return function(*arguments) if function else call_terraform_function(name, arguments)
-        except (TypeError, ValueError, AttributeError):
+        except TypeError, ValueError, AttributeError:
             return UNKNOWN
 
     def evaluate_as_text(self, attribute: Attribute | None) -> str:

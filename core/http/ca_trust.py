@@ -31,7 +31,7 @@ def get_client_tls_context(*ca_files: Path) -> ssl.SSLContext:
     for path in ca_files:
         try:
             context.load_verify_locations(cadata=_read_pem_as_ascii(path))
-        except (ssl.SSLError, ValueError):
+        except ssl.SSLError, ValueError:
             raise BadInput(f"{path} holds no certificate", hint="give the authority as a PEM file") from None
     return context
 

@@ -44,7 +44,7 @@ def extract_error_explanation(headers: Mapping[str, str], body: bytes) -> str:
     text = body.decode(errors="replace").strip()
     try:
         document = json.loads(text)
-    except (ValueError, RecursionError):
+    except ValueError, RecursionError:
         document = {} if text.startswith("<") else {"message": text}
         if "x-ms-error-code" in headers:
             document = {

@@ -91,7 +91,7 @@ def _sign_app_jwt(app_id: str, private_key: str) -> str:
     claims = {"iss": app_id, "iat": now - _CLOCK_DRIFT_SECONDS, "exp": now + _JWT_LIFETIME_SECONDS}
     try:
         return jwt.encode({"alg": "RS256"}, claims, RSAKey.import_key(private_key))
-    except (ValueError, TypeError, JoseError):
+    except ValueError, TypeError, JoseError:
         raise BadInput(
             f"the secret of the GitHub App {app_id} is not an RSA private key",
             hint="use the .pem file that GitHub generates on the App's page",

@@ -65,7 +65,7 @@ def parse_retry_delay_headers(headers: Mapping[str, str], now: float) -> float |
             return max(seconds - now if seconds > _UNIX_TIME_THRESHOLD else seconds, 0.0)
         try:
             return max(parsedate_to_datetime(header_value).timestamp() - now, 0.0)
-        except (ValueError, OverflowError):
+        except ValueError, OverflowError:
             continue
     return None
 

@@ -442,7 +442,7 @@ class ServiceReader:
         """Parse a response body as JSON. Raises Unreachable if it is not JSON."""
         try:
             document: JsonValue = json.loads(body)
-        except (ValueError, RecursionError):
+        except ValueError, RecursionError:
             raise self._report_invalid_json() from None
         if isinstance(document, dict):
             return WatchedDocument(

@@ -87,7 +87,7 @@ class ScimDirectory:
             try:
                 page = json.loads(self._fetch.get(url))
                 resources, total = page.get("Resources", []), int(page["totalResults"])
-            except (ValueError, KeyError, TypeError, AttributeError, RecursionError):
+            except ValueError, KeyError, TypeError, AttributeError, RecursionError:
                 raise Unreachable("the directory's answer is not SCIM") from None
             yield from (resource for resource in resources if isinstance(resource, dict))
             start_index += len(resources)

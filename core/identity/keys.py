@@ -144,7 +144,7 @@ class IssuerKeys:
         try:
             published_keys = json.loads(self._fetch.get(self._resolve_jwks_url()))["keys"]
             usable_keys = [issuer_key for jwk in published_keys if (issuer_key := _parse_signing_key(jwk))]
-        except (ValueError, KeyError, TypeError):
+        except ValueError, KeyError, TypeError:
             raise Unreachable("the identity provider's keys are not a JWKS") from None
         if not usable_keys:
             raise Unreachable("the identity provider publishes no key that can verify a signature here")
@@ -180,7 +180,7 @@ def _parse_signing_key(jwk: object) -> _IssuerKey | None:
         return None
     try:
         key = JWKRegistry.import_key(jwk)
-    except (JoseError, ValueError, KeyError, TypeError, AttributeError):
+    except JoseError, ValueError, KeyError, TypeError, AttributeError:
         return None  # RFC 7517, section 5: ignore keys that are not understood.
     return _IssuerKey(_get_string_or_none(jwk.get("kid")), _get_string_or_none(jwk.get("alg")), key)
 

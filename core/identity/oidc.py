@@ -107,7 +107,7 @@ class Issuer:
             raise Unauthenticated(
                 f"the token does not hold: {_describe_token_error(error)}", hint="sign in again"
             ) from None
-        except (ValueError, TypeError, KeyError):
+        except ValueError, TypeError, KeyError:
             raise Unauthenticated("the token cannot be read", hint="sign in again") from None
         _validate_required_claims(decoded_token.claims, settings)
         return _parse_claims(decoded_token.claims, settings)
@@ -148,7 +148,7 @@ def _parse_jwt_header(token: str) -> JwtHeader:
     try:
         raw_header = json.loads(urlsafe_b64decode(token.split(".", 1)[0].encode()))
         alg, kid = raw_header["alg"], raw_header.get("kid")
-    except (ValueError, KeyError, TypeError, AttributeError, RecursionError):
+    except ValueError, KeyError, TypeError, AttributeError, RecursionError:
         raise Unauthenticated("the token's header cannot be read") from None
     if not isinstance(alg, str) or not isinstance(kid, str | None):
         raise Unauthenticated("the token's header cannot be read")

@@ -80,7 +80,7 @@ def _handle_or_report_failure(kind: WorkKind, delivery: Delivery) -> None:
         if delivery.attempts >= MAX_ATTEMPTS:
             raise InterlockError(RETRIES_EXHAUSTED_MESSAGE)
         kind.handle(delivery)
-    except (Unreachable, StoreFailed):
+    except Unreachable, StoreFailed:
         raise
     except InterlockError as error:
         with suppress(BadInput):  # A chat that refuses the report would also refuse a retry.

@@ -35,7 +35,7 @@ def convert_value(model: type[BaseModel], path: KeyPath, value: object) -> objec
         return value
     try:
         return TypeAdapter(field.rebuild_annotation()).validate_python(value)
-    except (ValueError, BadInput):
+    except ValueError, BadInput:
         return value
 
 

@@ -13,7 +13,6 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator, Sequence
 from datetime import timedelta
 from functools import partial
-from typing import TypeVar
 
 from interlock.core.policy.bundle import PolicyManifest
 from interlock.core.policy.change_rules import (
@@ -29,7 +28,6 @@ from interlock.core.policy.change_rules import (
     matches_any_pattern,
 )
 
-SelectionT = TypeVar("SelectionT", bound=Selection)
 _OWN_SIGNATURE_SWITCHES = ("requester_may_sign", "not_production")
 
 
@@ -124,7 +122,7 @@ def _iter_loosened_defaults(old_changes: ChangePolicy, new_changes: ChangePolicy
             yield f"the default cap of {field} is loosened"
 
 
-def _iter_removed_or_loosened_rules(
+def _iter_removed_or_loosened_rules[SelectionT: Selection](
     kind: str,
     old_parts: Sequence[SelectionT],
     new_parts: Sequence[SelectionT],

@@ -72,7 +72,7 @@ def read_bundle_signatures(folder: Path) -> list[Signature]:
             Signature(**{field_name: str(field_value) for field_name, field_value in raw_signature.items()})
             for raw_signature in raw_signatures
         ]
-    except (BadInput, ValueError, TypeError, AttributeError, RecursionError):
+    except BadInput, ValueError, TypeError, AttributeError, RecursionError:
         raise BadInput(
             f"{file} is not a list of signatures", hint="remove it and sign again: interlock policy sign"
         ) from None
@@ -115,7 +115,7 @@ def _verify_signature(signature: Signature, trusted_key: str) -> bytes | None:
         key.verify(
             bytes.fromhex(signature.signature), _build_message_to_sign(signature.digest, signature.replaces)
         )
-    except (InvalidSignature, ValueError):
+    except InvalidSignature, ValueError:
         return None
     return key.public_bytes(Encoding.Raw, PublicFormat.Raw)
 

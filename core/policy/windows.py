@@ -24,7 +24,7 @@ _MIN_YEAR, _MAX_YEAR = 2000, 2199
 def _validate_time_zone(zone: str) -> str:
     try:
         ZoneInfo(zone)
-    except (ZoneInfoNotFoundError, ValueError, OSError):
+    except ZoneInfoNotFoundError, ValueError, OSError:
         raise ValueError(f"there is no time zone {zone!r}; write one such as Europe/Berlin") from None
     return zone
 

@@ -61,7 +61,7 @@ class Channel:
 
         try:
             kind, value = json.loads(self._read_bytes(total_bytes), object_hook=read_attachment)
-        except (ValueError, TypeError, RecursionError):
+        except ValueError, TypeError, RecursionError:
             raise BrokenChannel("its message is malformed") from None
         return parse_value(kind, str), value
 

@@ -102,7 +102,7 @@ class ConfinedCaller:
 CONFINED_CALLER = ConfinedCaller()
 
 
-def mark_parser(function: Callable[_P, _T]) -> Callable[_P, _T]:
+def mark_parser[**P, T](function: Callable[_P, _T]) -> Callable[_P, _T]:
     """Mark a pure function that parses outside data, for `confine_parsers`."""
 
     @wraps(function)
@@ -117,7 +117,7 @@ def mark_parser(function: Callable[_P, _T]) -> Callable[_P, _T]:
     return call_parser
 
 
-def delegate_to_parent(function: Callable[_P, _T]) -> Callable[_P, _T]:
+def delegate_to_parent[**P, T](function: Callable[_P, _T]) -> Callable[_P, _T]:
     """Mark a function that needs the machine. A child calls its parent's handler of the same name instead."""
 
     @wraps(function)
@@ -131,7 +131,7 @@ def delegate_to_parent(function: Callable[_P, _T]) -> Callable[_P, _T]:
     return call_here_or_in_parent
 
 
-def ask_parent(name: str, result_type: type[_T], /, **arguments: object) -> _T:
+def ask_parent[T](name: str, result_type: type[_T], /, **arguments: object) -> _T:
     """Call a handler from the child, and raise its error. The parent answers one call at a time."""
     parent = _PARENT.get()
     assert parent, "only a confined process has a parent"
@@ -140,7 +140,7 @@ def ask_parent(name: str, result_type: type[_T], /, **arguments: object) -> _T:
         channel.send_message(name, arguments)
         kind, value = channel.receive_message()
     if kind == _RESULT:
-        return cast(_T, parse_value(value, result_type))
+        return cast(T, parse_value(value, result_type))
     type_name, attributes = parse_value(value, tuple[str, dict[str, str | None]])
     error = Exception.__new__(pkgutil.resolve_name(type_name), attributes["message"])
     vars(error).update(attributes)

@@ -60,7 +60,7 @@ class ConnectProxy:
             try:
                 async with connection_slots:
                     await self._handle_connect_request(reader, writer)
-            except (OSError, EOFError, asyncio.LimitOverrunError, TimeoutError):
+            except OSError, EOFError, asyncio.LimitOverrunError, TimeoutError:
                 pass  # The client disconnected or did not speak HTTP.
             finally:
                 writer.close()
@@ -97,7 +97,7 @@ class ConnectProxy:
                 if outer_proxy
                 else _connect_to_first_reachable_address(addresses, port)
             )
-        except (OSError, EOFError, asyncio.LimitOverrunError, TimeoutError):
+        except OSError, EOFError, asyncio.LimitOverrunError, TimeoutError:
             reason = (
                 f"the outer proxy does not connect to {host}" if outer_proxy else f"{host} does not answer"
             )

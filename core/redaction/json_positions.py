@@ -10,7 +10,6 @@ from __future__ import annotations
 
 import re
 from collections.abc import Callable
-from typing import TypeAlias
 
 from interlock.core.redaction.listings import skip_line_number
 
@@ -38,7 +37,7 @@ class PositionedScalar(str):
         return self.at[start], self.at[end]
 
 
-Node: TypeAlias = "PositionedScalar | list[Node] | dict[str, Node]"
+type Node = PositionedScalar | list[Node] | dict[str, Node]
 
 
 def parse_embedded_json(text: str) -> list[Node]:

@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 from dataclasses import dataclass
-from typing import NamedTuple, TypeAlias
+from typing import NamedTuple
 
 from interlock.core.text.untrusted import CleanText
 
-JsonValue: TypeAlias = "bool | int | float | str | list[JsonValue] | dict[str, JsonValue] | None"
+type JsonValue = bool | int | float | str | list[JsonValue] | dict[str, JsonValue] | None
 
 # When matches overlap, the lowest rank gives the kind. The order is: the caller's own credential, a
 # document's structure, a vendor's format, the name of a key, and appearance alone.

@@ -123,7 +123,7 @@ def decode_base64_text(blob: bytes) -> bytes | None:
             altchars=b"-_" if b"-" in unpadded or b"_" in unpadded else None,
         )
         decoded_text = decoded_bytes.decode("utf-8")
-    except (binascii.Error, ValueError):
+    except binascii.Error, ValueError:
         return None
     return (
         decoded_bytes if all(char.isprintable() or char in "\n\r\t" for char in decoded_text[:512]) else None

@@ -154,7 +154,7 @@ class AwsClient:
             return
         try:
             document = json.loads(response_dict["body"])
-        except (ValueError, TypeError, RecursionError):  # XML, CBOR or a stream
+        except ValueError, TypeError, RecursionError:  # XML, CBOR or a stream
             return
         names = {shape.serialization.get("name", name) for name, shape in output_shape.members.items()}
         may_be_empty = not output_shape.required_members

@@ -290,7 +290,7 @@ def _find_section_name(model: type[BaseModel]) -> str:
     return next(name for name, section_model_path in SECTIONS.items() if section_model_path == model_path)
 
 
-def _validate_settings_section(
+def _validate_settings_section[Section: "BaseModel"](
     name: str, model: type[_Section], raw_section: object, settings: Settings
 ) -> _Section:
     from pydantic import ValidationError

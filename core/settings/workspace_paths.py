@@ -23,7 +23,7 @@ def is_inside_workspace(path: Path, root: Path | None) -> bool:
         return False
     try:
         return _stays_inside(path.expanduser(), root)
-    except (OSError, RuntimeError, ValueError):  # a loop of links, an unknown user or an impossible name
+    except OSError, RuntimeError, ValueError:  # a loop of links, an unknown user or an impossible name
         return False
 
 

@@ -275,7 +275,7 @@ def parse_database_url(url: str) -> URL:
     """
     try:
         database_url = make_url(url)
-    except (ArgumentError, ValueError):
+    except ArgumentError, ValueError:
         raise BadInput(
             "a URL of the section store cannot be read", hint="postgresql://USER@HOST/DATABASE"
         ) from None

@@ -7,15 +7,13 @@ rows would hold their locks for a minute.
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
-from typing import TypeVar
 
 from sqlalchemy import Connection, Table, insert
 
 _CHUNK_SIZE = 500
-Item = TypeVar("Item")
 
 
-def iter_chunks(items: Sequence[Item]) -> Iterator[Sequence[Item]]:
+def iter_chunks[Item](items: Sequence[Item]) -> Iterator[Sequence[Item]]:
     """Yield parts that are small enough to be the parameters of one statement."""
     for start in range(0, len(items), _CHUNK_SIZE):
         yield items[start : start + _CHUNK_SIZE]

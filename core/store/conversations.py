@@ -17,7 +17,7 @@ from collections.abc import Collection
 from dataclasses import dataclass, field
 from datetime import timedelta
 from hashlib import sha256
-from typing import Any, Generic, TypeVar
+from typing import Any
 
 from pydantic import JsonValue
 from sqlalchemy import ColumnElement, Connection, Row, func, insert, select
@@ -76,9 +76,6 @@ class StoredTurn:
         return format_turn_reference(self.number, self.digest)
 
 
-TurnT = TypeVar("TurnT", bound=StoredTurn)
-
-
 def format_turn_reference(turn_number: int, digest: str) -> str:
     return f"{turn_number}-{digest}"
 
@@ -88,7 +85,7 @@ def generate_conversation_id() -> str:
     return "cv_" + secrets.token_hex(8)
 
 
-class TurnStore(Generic[TurnT]):
+class TurnStore[TurnT: StoredTurn]:
     """Reads and writes conversation turns in the database."""
 
     turn_type: type[TurnT]

@@ -10,17 +10,13 @@ import threading
 from collections.abc import Callable, Sequence
 from concurrent.futures import Future
 from contextlib import AbstractContextManager
-from typing import Generic, TypeVar
 
 from sqlalchemy import Connection
 
 from interlock.core.errors import StoreAway, StoreFailed
 
-Request = TypeVar("Request")
-Result = TypeVar("Result")
 
-
-class GroupCommitter(Generic[Request, Result]):
+class GroupCommitter[Request, Result]:
     """`write_requests` returns one result for each request. After a rollback, it may get a request again."""
 
     def __init__(

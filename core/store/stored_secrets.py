@@ -84,7 +84,7 @@ class _SecretMasker:
             return self._mask_document(value)
         try:
             body = json.loads(zlib.decompress(value))
-        except (zlib.error, ValueError):
+        except zlib.error, ValueError:
             return value  # nothing can show a damaged record, and it must not stop an upgrade
         masked_body = self._mask_document(body)
         if masked_body == body:

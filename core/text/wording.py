@@ -43,7 +43,7 @@ def parse_time_or_none(text: str) -> datetime | None:
     """Parse an RFC 3339 timestamp. Return None if the text is empty or invalid."""
     try:
         return parse_time(text) if text else None
-    except (ValueError, OverflowError):
+    except ValueError, OverflowError:
         return None
 
 

@@ -6,13 +6,16 @@ pool:
 steps:
   - checkout: self
     fetchDepth: 0
+  - task: UsePythonVersion@0
+    inputs:
+      versionSpec: "3.14"
   - displayName: Install Interlock and OpenTofu
     bash: |
       set -eo pipefail
       curl -fsSL https://github.com/opentofu/opentofu/releases/download/v1.11.5/tofu_1.11.5_linux_amd64.tar.gz | sudo tar -xz -C /usr/local/bin tofu
       git clone --depth 1 --branch v0.8.0 https://git.example.com/ops/interlock.git "$AGENT_TEMPDIRECTORY/interlock-source"
       cd "$AGENT_TEMPDIRECTORY/interlock-source"
-      pipx install --pip-args="--constraint=$PWD/constraints.txt" .
+      pipx install --python python3.14 --pip-args="--constraint=$PWD/constraints.txt" .
   - displayName: Review
     # The file is outside the checkout, where a pull request could supply its own.
     bash: interlock review "origin/${SYSTEM_PULLREQUEST_TARGETBRANCH#refs/heads/}..HEAD" --code-only --markdown --fail-on danger > "$AGENT_TEMPDIRECTORY/comment.md"

@@ -18,11 +18,14 @@ jobs:
       - uses: opentofu/setup-opentofu@v1
         with:
           tofu_wrapper: false
+      - uses: actions/setup-python@v6
+        with:
+          python-version: "3.14"
       - name: Install Interlock
         run: |
           git clone --depth 1 --branch v0.8.0 https://git.example.com/ops/interlock.git "$RUNNER_TEMP/interlock-source"
           cd "$RUNNER_TEMP/interlock-source"
-          pipx install --pip-args="--constraint=$PWD/constraints.txt" ".[anthropic]"
+          pipx install --python python3.14 --pip-args="--constraint=$PWD/constraints.txt" ".[anthropic]"
       - uses: actions/cache/restore@v4
         with:
           path: ${{ runner.temp }}/advice

@@ -8,8 +8,8 @@ import hashlib
 import io
 import platform
 import shutil
-import subprocess  # noqa: TID251 - runs only while the image is built
 import sys
+import tarfile
 import tempfile
 import urllib.request
 import zipfile
@@ -57,9 +57,8 @@ def install_program(name: str, package: str, sha256: str, prefix: Path) -> None:
     with zipfile.ZipFile(io.BytesIO(content)) as archive, tempfile.TemporaryDirectory() as folder:
         for member in archive.namelist():
             if member.endswith(".tar.zst"):
-                subprocess.run(  # noqa: S603 - a fixed argument list
-                    ["/usr/bin/tar", "--zstd", "-xC", folder], input=archive.read(member), check=True
-                )
+                with tarfile.open(fileobj=archive.open(member), mode="r|zst") as files:
+                    files.extractall(folder, filter="data")
         shutil.copy(Path(folder, "bin", name), prefix / "bin")
         shutil.copytree(Path(folder, "info", "licenses"), prefix / "share" / "licenses" / name)
 

@@ -6,13 +6,13 @@ import tempfile
 from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
-from typing import Any, TypeAlias
+from typing import Any
 
 from evals.install.lab import of_tests, until
 from evals.lab.scenarios import LabError
 
-Tab: TypeAlias = Any
-Browser: TypeAlias = Any
+type Tab = Any
+type Browser = Any
 """The classes of tests/support/browser/chromium.py."""
 _MOST_FORMS = 4
 

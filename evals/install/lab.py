@@ -205,7 +205,7 @@ def free_port() -> int:
         return int(probe.getsockname()[1])
 
 
-def until(what: str, attempt: Callable[[], _Value], seconds: float = 180) -> _Value:
+def until[Value](what: str, attempt: Callable[[], _Value], seconds: float = 180) -> _Value:
     """Return the first true result of `attempt`; one that fails is tried again."""
     deadline, problem = time.monotonic() + seconds, ""
     while time.monotonic() < deadline:

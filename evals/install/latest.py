@@ -37,7 +37,7 @@ _TESTS_OF_PRIVATE_NAMES = (
     "tests/index/documents/test_sharepoint.py",
 )
 """The product uses private names of libraries there, so a new version could break it silently."""
-_TEST_TOOLS = ("pytest<9.2", "pytest-socket", "pytest-xdist", "hypothesis", "websocket-client")
+_TEST_TOOLS = ("pytest", "pytest-socket", "pytest-xdist", "hypothesis", "websocket-client")
 _MAX_SECONDS = 900
 
 

@@ -27,7 +27,7 @@ from evals.install.lab import (
 from evals.lab.scenarios import LabError
 
 _RESTRICTED = "pod-security.kubernetes.io/enforce=restricted"
-_PACKAGES = "/opt/interlock/lib/python3.11/site-packages"
+_PACKAGES = "/opt/interlock/lib/python3.14/site-packages"
 _PREVIEW = "system:serviceaccount:interlock:interlock-preview"
 
 

@@ -161,7 +161,7 @@ def _keep_asking(client: Client, asker: int, stop: Event) -> list[Asked]:
         try:
             # The query only names the request in the ingress's log.
             response = client.post(f"{CHAT}/api/v1/ask?n={conversation}", question)
-        except (OSError, HTTPException):
+        except OSError, HTTPException:
             asked.append(Asked(conversation, 0))
             continue
         has_evidence = response.status == 200 and bool(response.json().get_children("evidence"))

@@ -15,7 +15,7 @@ from evals.lab.scenarios import LabError
 _Item = TypeVar("_Item")
 
 
-def on_cluster(suite: Callable[..., Iterable[_Item]]) -> Callable[..., Iterator[_Item]]:
+def on_cluster[Item](suite: Callable[..., Iterable[_Item]]) -> Callable[..., Iterator[_Item]]:
     """Give a suite `--kubeconfig`, `--load-with` and `--cache`, as its argument `where`, and print its errors."""
 
     @click.option(

@@ -74,7 +74,7 @@ def asked(url: str, body: object = None) -> Any:  # noqa: ANN401 - any JSON
     try:
         with urllib.request.urlopen(request, timeout=60) as answer:
             return json.loads(answer.read() or b"true")
-    except (urllib.error.URLError, ConnectionError, ValueError):
+    except urllib.error.URLError, ConnectionError, ValueError:
         return None
 
 

@@ -96,7 +96,7 @@ class Checkout:
                 for each in objects
                 for key, value in _scalars(each, (each["kind"], each["metadata"]["name"]))
             }
-        except (subprocess.CalledProcessError, yaml.YAMLError, KeyError, TypeError, ValueError):
+        except subprocess.CalledProcessError, yaml.YAMLError, KeyError, TypeError, ValueError:
             return {}
 
     def _terraform(self, folder: Path) -> Flat:

@@ -28,7 +28,7 @@ PATIENCE = 120
 _T = TypeVar("_T")
 
 
-def until(holds: Callable[[], _T | None]) -> _T:
+def until[T](holds: Callable[[], _T | None]) -> _T:
     """Wait for what the service does in the background.
 
     Raises:

@@ -224,7 +224,7 @@ def _load_parse_cache(cache_file: Path) -> dict[str, _CachedFile]:
     try:
         body = read_cache_json(cache_file)
         return {path: _deserialize_cached_file(path, row) for path, row in json.loads(body).items()}
-    except (OSError, ValueError, TypeError, KeyError, AttributeError):
+    except OSError, ValueError, TypeError, KeyError, AttributeError:
         return {}
 
 

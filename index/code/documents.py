@@ -150,7 +150,7 @@ def parse_json_code_file(path: str, text: str) -> ParsedFile:
         return ParsedFile(path, "json")
     try:
         document = json.loads(text)
-    except (ValueError, RecursionError):
+    except ValueError, RecursionError:
         return ParsedFile(path, "json", is_well_formed=False)
     lines = text.split("\n")
     if not isinstance(document, dict):

@@ -145,7 +145,7 @@ class _RestrictionTree:
                     self._rows_by_id[content_id] = JsonView(
                         self._client.get_json(f"/api/v2/{quote(kind, safe='')}s/{quote(content_id, safe='')}")
                     )
-            except (Forbidden, ServiceRefused, KeyError, TypeError):
+            except Forbidden, ServiceRefused, KeyError, TypeError:
                 return None
             content_id, kind = (
                 self._rows_by_id[content_id].get_text("parentId"),

@@ -349,7 +349,7 @@ def _load_mirror_state(mirror_dir: Path) -> tuple[dict[str, _StoredPage], dict[s
     """
     try:
         state = json.loads((mirror_dir / _STATE_FILE).read_text("utf-8"))
-    except (FileNotFoundError, ValueError):  # the file may be empty after a power loss
+    except FileNotFoundError, ValueError:  # the file may be empty after a power loss
         return {}, {_build_audience_folder_name(()): []}
     return {page_id: _StoredPage(*page_fields) for page_id, page_fields in state["pages"].items()}, state[
         "shelves"

@@ -169,7 +169,7 @@ class JsonHttpClient:
             raise HttpRefused(self._describe_refusal(refusal), refusal.status, refusal.body) from None
         try:
             return json.loads(response_body)
-        except (ValueError, RecursionError):
+        except ValueError, RecursionError:
             raise Unreachable(f"{urlsplit(url).netloc} did not answer JSON") from None
 
     def _describe_refusal(self, refusal: HttpRefused) -> str:
@@ -207,7 +207,7 @@ def parse_embedding_vectors(rows: object) -> list[list[float]]:
     if isinstance(rows, list) and all(isinstance(row, list) and row for row in rows):
         try:
             return [[float(component) for component in row] for row in rows]
-        except (TypeError, ValueError):
+        except TypeError, ValueError:
             pass
     raise Unreachable("the embedding model answered something that is no list of vectors")
 

@@ -40,7 +40,7 @@ class BedrockWire:
             return parse_embedding_vectors(
                 [self._invoke(self._build_titan_request_body(text))["embedding"] for text in texts]
             )
-        except (KeyError, TypeError):
+        except KeyError, TypeError:
             raise Unreachable("the embedding model's answer has no vectors") from None
 
     def _build_titan_request_body(self, text: str) -> dict[str, object]:

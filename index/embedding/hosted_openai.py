@@ -24,7 +24,7 @@ class OpenAiWire(JsonEndpoint):
         try:
             sorted_rows = sorted(response["data"], key=lambda row: int(row["index"]))
             return parse_embedding_vectors([row["embedding"] for row in sorted_rows])
-        except (KeyError, TypeError, ValueError):
+        except KeyError, TypeError, ValueError:
             raise Unreachable("the embedding model's answer has no `data` with vectors") from None
 
 

@@ -47,7 +47,7 @@ class VertexWire:
         )
         try:
             return parse_embedding_vectors([row["embeddings"]["values"] for row in response["predictions"]])
-        except (KeyError, TypeError):
+        except KeyError, TypeError:
             raise Unreachable("the embedding model's answer has no `predictions` with vectors") from None
 
 

@@ -102,9 +102,8 @@ def _download_published_model(folder: Path, report_progress: ReportProgress) -> 
     report_progress(f"fetching {model_manifest.REPOSITORY} (24 MB) from {hub_url}")
     try:
         with suppress(HfHubHTTPError):  # after an HTTP error, the download below tries the hub again
-            get_hf_file_metadata(
-                hf_hub_url(model_manifest.REPOSITORY, model_manifest.TOKENIZER_FILE, endpoint=hub_url)
-            )
+            url = hf_hub_url(model_manifest.REPOSITORY, model_manifest.TOKENIZER_FILE, endpoint=hub_url)
+            get_hf_file_metadata(url, timeout=30)
         for name in model_manifest.HASHES_BY_FILE:
             hf_hub_download(model_manifest.REPOSITORY, name, local_dir=folder, endpoint=hub_url)
     except Exception as error:  # the library does not wrap the errors of its HTTP client

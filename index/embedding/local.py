@@ -107,12 +107,11 @@ def _read_verified_model_file(folder: Path, name: str) -> bytes:
 
 
 def _load_tokenizer(tokenizer_json: bytes) -> Callable[[str], list[int]]:
-    from tokenizers import Tokenizer
+    from tokenizers import Tokenizer, Truncation
 
-    tokenizer = Tokenizer.from_str(tokenizer_json.decode())
-    tokenizer.no_padding()
-    tokenizer.enable_truncation(model_manifest.MAX_TOKENS)
-    return lambda text: list(tokenizer.encode(text[: model_manifest.MAX_CHARS]).ids)
+    tokenizer = Tokenizer.from_str(tokenizer_json.decode()).compile()
+    limit = Truncation(model_manifest.MAX_TOKENS)
+    return lambda text: tokenizer.encode(text[: model_manifest.MAX_CHARS], padding=None, truncation=limit).ids
 
 
 def _load_onnx_model(model_bytes: bytes) -> Callable[[list[int]], Vectors]:

@@ -24,7 +24,7 @@ def collect_clean_paths(git: Repository) -> set[str]:
     try:
         indexed_at = (git.git_dir / "index").stat().st_mtime_ns
         listing = git.read("ls-files", "--stage", "--debug", "-z", limit=_MAX_BYTES)
-    except (OSError, InterlockError):  # the caller then compares the content
+    except OSError, InterlockError:  # the caller then compares the content
         return set()
     entries = list_tree_entries(git, git.commit)
     paths = set()

@@ -76,7 +76,7 @@ def find_local_clone(folder: Path) -> LocalClone | None:
     try:
         # Git creates lock files in its folder for each commit, checkout and change of settings.
         return _read_local_clone(root, git_dirs[1] / "config", git_dirs[0].stat().st_mtime_ns)
-    except (OSError, InterlockError):
+    except OSError, InterlockError:
         return None
 
 

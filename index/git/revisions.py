@@ -83,7 +83,7 @@ def find_merge_base(repository: Repository, name: str, commit: str) -> str:
         )
     except BorrowedObjects:
         raise
-    except (NotServed, NotFound):
+    except NotServed, NotFound:
         raise NotFound(
             f"the clone has no branch or commit {name}, or it shares no history with {commit[:12]}",
             hint="`git branch --all` lists the names; in CI it is origin/BRANCH; "

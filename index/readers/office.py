@@ -102,7 +102,7 @@ def _parse_reply(reply: bytes) -> ExtractedText:
         text = convert_html_to_markdown(html)
     except OverflowError as error:
         return ExtractedText(None, f"not read: {error}")
-    except (ValueError, TypeError):
+    except ValueError, TypeError:
         return ExtractedText(None, "not read: the Office converter failed")
     if problem:
         return ExtractedText(None, f"not read: {problem[:200]}")

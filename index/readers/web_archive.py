@@ -35,7 +35,7 @@ def extract_archived_page(raw: bytes) -> ExtractedText:
             return ExtractedText(None, "not read: more than 2 MB of HTML; split the page")
         text = content.decode(page.get_content_charset("utf-8"), errors="replace")
         return ExtractedText(html.convert_html_to_markdown(text), REFLOW_NOTE)
-    except (LookupError, OverflowError, RecursionError, ValueError):
+    except LookupError, OverflowError, RecursionError, ValueError:
         return _UNREADABLE
 
 

@@ -149,7 +149,7 @@ def translate_chroma_errors(location: str) -> Iterator[None]:
     """Raise Unreachable for Chroma's own errors, those of its HTTP client, and panics of its Rust code."""
     try:
         yield
-    except (InterlockError, Stopped, KeyboardInterrupt, SystemExit):
+    except InterlockError, Stopped, KeyboardInterrupt, SystemExit:
         raise
     except BaseException as error:  # a panic is no Exception, and its class cannot be imported
         reason = str(error).splitlines()[0][:200] if str(error) else type(error).__name__

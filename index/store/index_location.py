@@ -126,7 +126,7 @@ class IndexDirectory:
         """The name of the serving index file, or an empty string if there is none."""
         try:
             return (self.directory / "current").read_text("ascii").strip()
-        except (OSError, ValueError):
+        except OSError, ValueError:
             return ""
 
     def locate_index(self, name: str) -> Path:
@@ -155,7 +155,7 @@ class IndexDirectory:
                 return None
             try:
                 return name, self.open_index(name)
-            except (FileNotFoundError, Damaged):
+            except FileNotFoundError, Damaged:
                 if self.serving_index_name == name:
                     return None
         return None  # on every attempt, the index was switched before it could be opened

@@ -67,7 +67,7 @@ class AuthorizationServer:
                 str(document["token_endpoint"]), form, self._list_client_auth_methods(document)
             )
             return str(json.loads(body)["id_token"])
-        except (Unreachable, ValueError, KeyError, TypeError):
+        except Unreachable, ValueError, KeyError, TypeError:
             raise Unauthenticated(
                 "the identity provider did not take the login", hint="open /login"
             ) from None
@@ -138,6 +138,6 @@ def _is_client_auth_error(refusal: HttpRefused) -> bool:
     """Return whether the provider refused the client's credentials, as opposed to the authorization code."""
     try:
         error = json.loads(refusal.body)["error"]
-    except (ValueError, KeyError, TypeError):
+    except ValueError, KeyError, TypeError:
         error = ""
     return refusal.status == 401 or error in _CLIENT_AUTH_ERRORS

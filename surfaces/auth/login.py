@@ -197,7 +197,7 @@ class Login:
                 aud={"essential": True, "value": LOGIN_COOKIE},
                 exp={"essential": True},
             ).validate(decoded_token.claims)
-        except (JoseError, ValueError, TypeError):
+        except JoseError, ValueError, TypeError:
             raise Unauthenticated("this login was not begun here, or too long ago") from None
         return dict(decoded_token.claims)
 

@@ -161,7 +161,7 @@ class Sessions:
             self._require_unexpired(payload["exp"])
             groups = payload["groups"] if "groups" in payload else self._load_groups(payload["stored_groups"])
             return Session(str(payload["sub"]), tuple(groups), int(payload["auth_time"]), str(payload["acr"]))
-        except (ValueError, KeyError, TypeError):
+        except ValueError, KeyError, TypeError:
             raise Unauthenticated("your session is over", hint="sign in again") from None
 
     def _verify_login_cookie(self, cookie: str) -> dict[str, Any]:
@@ -172,7 +172,7 @@ class Sessions:
 
         try:
             payload = jwt.decode(cookie, OctKey.import_key(self._key), algorithms=["HS256"]).claims
-        except (JoseError, ValueError, TypeError):
+        except JoseError, ValueError, TypeError:
             payload = {}
         if payload.get("aud") != _AUDIENCE or not payload.get("sub"):
             raise Unauthenticated("your session is over", hint="sign in again")

@@ -11,9 +11,9 @@ from __future__ import annotations
 
 import secrets
 from dataclasses import replace
+from typing import override
 
 from fastapi import Request
-from typing_extensions import override
 
 from interlock.approvals.settings import ApprovalsSettings
 from interlock.core.identity.settings import IdentitySettings

@@ -249,7 +249,7 @@ def _is_string_field(field_schema: Mapping[str, Any]) -> bool:
 def _parse_json_or_keep_text(value: str) -> JsonValue:
     try:
         parsed: JsonValue = json.loads(value)
-    except (ValueError, RecursionError):
+    except ValueError, RecursionError:
         return value
     return parsed
 

@@ -158,7 +158,7 @@ def run_cli(arguments: list[str] | None = None) -> int:
     except click.ClickException as error:
         error.show()
         return 2 if isinstance(error, click.UsageError) else 1
-    except (click.Abort, KeyboardInterrupt):
+    except click.Abort, KeyboardInterrupt:
         return _print_error_with_hint("interrupted", None, EXIT_INTERRUPTED)
     except BrokenPipeError:
         # The reader (`| head`) closed the pipe. Without this, Python reports the error again when it flushes

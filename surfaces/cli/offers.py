@@ -99,7 +99,7 @@ def is_foreground_terminal() -> bool:
     """
     try:
         return sys.stdout.isatty() and os.tcgetpgrp(sys.stdin.fileno()) == os.getpgrp()
-    except (OSError, ValueError):
+    except OSError, ValueError:
         return False
 
 

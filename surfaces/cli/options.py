@@ -9,7 +9,7 @@ from contextlib import AbstractContextManager, contextmanager, nullcontext
 from dataclasses import dataclass, replace
 from functools import partial, wraps
 from pathlib import Path
-from typing import TYPE_CHECKING, ParamSpec, TypeVar
+from typing import TYPE_CHECKING
 
 import click
 
@@ -25,9 +25,7 @@ if TYPE_CHECKING:
     from interlock.agent.runtime import Runtime
     from interlock.core.settings import Settings
 
-P = ParamSpec("P")
 _COMMANDS_WITH_OWN_NOTICE = ("ask", "approve", "deny")
-R = TypeVar("R")
 _SHIPPED_REPLAYS_DIR = Path(interlock.__file__).parent / "replay" / "incidents"
 
 
@@ -36,7 +34,7 @@ def is_interactive_terminal() -> bool:
     return all(stream is not None and stream.isatty() for stream in (sys.stdin, sys.stdout))
 
 
-def add_replay_option(command: Callable[P, R]) -> Callable[P, R]:
+def add_replay_option[**P, R](command: Callable[P, R]) -> Callable[P, R]:
     """Add the `--replay DIR` option to a command."""
     return click.option(
         "--replay",
@@ -60,7 +58,7 @@ def list_shipped_replays() -> list[Path]:
     return sorted(path.parent for path in _SHIPPED_REPLAYS_DIR.glob("*/replay.yaml"))
 
 
-def add_config_option(command: Callable[P, R]) -> Callable[P, R]:
+def add_config_option[**P, R](command: Callable[P, R]) -> Callable[P, R]:
     """Add the `--config FILE` option to a command."""
     return click.option(
         "--config",
@@ -70,7 +68,7 @@ def add_config_option(command: Callable[P, R]) -> Callable[P, R]:
     )(command)
 
 
-def add_json_option(command: Callable[P, R]) -> Callable[P, R]:
+def add_json_option[**P, R](command: Callable[P, R]) -> Callable[P, R]:
     """Add the `--json` flag to a command."""
     return click.option(
         "--json",
@@ -80,7 +78,7 @@ def add_json_option(command: Callable[P, R]) -> Callable[P, R]:
     )(command)
 
 
-def add_answer_options(command: Callable[..., R]) -> Callable[..., R]:
+def add_answer_options[R](command: Callable[..., R]) -> Callable[..., R]:
     """Add the options of a command that prints an answer: its sources, its model and its layout."""
     chart_help = "Draw the answer's chart as text (default: only on a terminal)."
     full_help = "Print the whole answer: timeline, what was ruled out, runbook, code, evidence, limits."
@@ -144,7 +142,7 @@ class RuntimeOptions:
         return open_cli_runtime(config=self.config, replay=self.replay, flags={"policy": {"bundle": None}})
 
 
-def add_data_source_options(command: Callable[..., R]) -> Callable[..., R]:
+def add_data_source_options[R](command: Callable[..., R]) -> Callable[..., R]:
     """Add `--replay`, `--cluster-url`, `--knowledge` and `--config` to a command, which receives them
     together as `source`.
     """
@@ -179,7 +177,7 @@ def add_data_source_options(command: Callable[..., R]) -> Callable[..., R]:
     return add_config_option(decorated)
 
 
-def add_demo_flags(command: Callable[..., R]) -> Callable[..., R]:
+def add_demo_flags[R](command: Callable[..., R]) -> Callable[..., R]:
     """Add `--demo` and `--reset-demo` to a command, which receives `demo`."""
 
     @wraps(command)
@@ -201,7 +199,7 @@ def add_demo_flags(command: Callable[..., R]) -> Callable[..., R]:
     return click.option("--demo", is_flag=True, help=help_text)(decorated)
 
 
-def add_source_and_demo_options(command: Callable[..., R]) -> Callable[..., R]:
+def add_source_and_demo_options[R](command: Callable[..., R]) -> Callable[..., R]:
     """Add the options of `add_data_source_options` and the demo's flags. The command receives `source`."""
     with_source = add_data_source_options(command)
 
@@ -217,7 +215,7 @@ def add_source_and_demo_options(command: Callable[..., R]) -> Callable[..., R]:
     return add_demo_flags(call_with_demo_role)
 
 
-def add_demo_role_option(command: Callable[P, R]) -> Callable[P, R]:
+def add_demo_role_option[**P, R](command: Callable[P, R]) -> Callable[P, R]:
     """Add `--as ROLE` to a command that has `add_source_and_demo_options`."""
     return click.option(
         "--as",
@@ -227,7 +225,7 @@ def add_demo_role_option(command: Callable[P, R]) -> Callable[P, R]:
     )(command)
 
 
-def add_model_option(command: Callable[P, R]) -> Callable[P, R]:
+def add_model_option[**P, R](command: Callable[P, R]) -> Callable[P, R]:
     """Add `--model` to a command that receives `source`."""
     return click.option(
         "--model",
@@ -237,7 +235,7 @@ def add_model_option(command: Callable[P, R]) -> Callable[P, R]:
     )(command)
 
 
-def add_cluster_option(command: Callable[P, R]) -> Callable[P, R]:
+def add_cluster_option[**P, R](command: Callable[P, R]) -> Callable[P, R]:
     """Add the `--cluster` option to a command."""
     return click.option(
         "--cluster",
@@ -247,7 +245,7 @@ def add_cluster_option(command: Callable[P, R]) -> Callable[P, R]:
     )(command)
 
 
-def add_token_file_option(command: Callable[P, R]) -> Callable[P, R]:
+def add_token_file_option[**P, R](command: Callable[P, R]) -> Callable[P, R]:
     """Add the `--token-file` option to a command."""
     return click.option(
         "--token-file",
@@ -256,7 +254,7 @@ def add_token_file_option(command: Callable[P, R]) -> Callable[P, R]:
     )(command)
 
 
-def add_decision_options(command: Callable[..., R]) -> Callable[..., R]:
+def add_decision_options[R](command: Callable[..., R]) -> Callable[..., R]:
     """Add `--token-file`, `--digest`, `--reason`, `--json` and the options for sources and the demo."""
     with_source = add_source_and_demo_options(add_demo_role_option(add_json_option(command)))
     with_digest = click.option(

@@ -69,7 +69,7 @@ def _read_piped_input(question: str) -> tuple[Quote, ...]:
     try:
         descriptor = sys.stdin.fileno()
         mode = os.fstat(descriptor).st_mode
-    except (AttributeError, OSError, ValueError):  # closed, or replaced by a program that embeds the command
+    except AttributeError, OSError, ValueError:  # closed, or replaced by a program that embeds the command
         return ()
     if not (stat.S_ISFIFO(mode) or stat.S_ISREG(mode) or stat.S_ISSOCK(mode)):
         return ()

@@ -126,7 +126,7 @@ def _find_parent_branch(git: Repository, base: ReviewBase, commit: str) -> str:
 def _find_commit(git: Repository, name: str) -> str:
     try:
         return git.read("rev-parse", "--verify", "--end-of-options", f"{name}^{{commit}}").decode().strip()
-    except (NotServed, BadInput, NotFound):
+    except NotServed, BadInput, NotFound:
         return ""
 
 

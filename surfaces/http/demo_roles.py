@@ -8,10 +8,10 @@ from __future__ import annotations
 
 import secrets
 from dataclasses import replace
+from typing import override
 
 from fastapi import APIRouter, Request
 from fastapi.responses import RedirectResponse, Response
-from typing_extensions import override
 
 from interlock.agent.changes.follow_up.report import list_follow_up_turns
 from interlock.agent.runtime import Runtime

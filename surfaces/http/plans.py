@@ -158,7 +158,7 @@ def _decompress_if_gzip(body: bytes) -> bytes:
         return body
     try:
         plan = gzip.GzipFile(fileobj=io.BytesIO(body)).read(MAX_PLAN_BYTES + 1)
-    except (OSError, EOFError, zlib.error):
+    except OSError, EOFError, zlib.error:
         raise BadInput("the body is gzip that is cut or damaged") from None
     if len(plan) > MAX_PLAN_BYTES:
         raise BadInput(

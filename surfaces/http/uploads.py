@@ -120,7 +120,7 @@ async def _receive_body(request: Request, body_file: IO[bytes]) -> None:
         async with asyncio.timeout(_MAX_RECEIVE_SECONDS):
             async for chunk in request.stream():
                 await run_in_threadpool(body_file.write, chunk)
-    except (ClientDisconnect, TimeoutError):
+    except ClientDisconnect, TimeoutError:
         raise BadInput(
             "the file did not arrive whole", hint="send it again, or compress it with gzip"
         ) from None

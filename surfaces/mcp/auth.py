@@ -204,7 +204,7 @@ def _is_change_request(body: bytes) -> bool:
     try:
         message = json.loads(body)
         return bool(message["method"] == "tools/call" and message["params"]["name"] == "request_change")
-    except (ValueError, LookupError, TypeError, RecursionError):
+    except ValueError, LookupError, TypeError, RecursionError:
         return False
 
 

@@ -101,7 +101,7 @@ def _resolve_subject(runtime: Runtime, caller: McpCaller, args: TeamKnowledgeArg
     if args.incident:
         try:
             return Subject.from_incident(IncidentClient(runtime).get(caller.principal, args.incident))
-        except (NotFound, PolicyDenied):
+        except NotFound, PolicyDenied:
             raise NotFound("there is no such incident that you may see", hint="give `workload`") from None
     namespaces = (args.namespace,) if args.namespace else ()
     return Subject(frozenset([args.workload.lower()]), namespaces, cluster)

@@ -77,7 +77,7 @@ class Workers:
 def _try_queue_progress_message(send_stream: anyio.abc.ObjectSendStream[str], message: str) -> None:
     try:
         send_stream.send_nowait(message)  # type: ignore[attr-defined]
-    except (anyio.WouldBlock, anyio.ClosedResourceError, anyio.BrokenResourceError):
+    except anyio.WouldBlock, anyio.ClosedResourceError, anyio.BrokenResourceError:
         return  # progress is optional, so the message is dropped
 
 

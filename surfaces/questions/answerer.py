@@ -68,7 +68,7 @@ class QueuedAnswerer:
         feed.is_running = True
         try:
             self._answer_open_question(delivery, feed)
-        except (Stopped, StoreAway):
+        except Stopped, StoreAway:
             raise
         except Exception as error:
             if isinstance(error, StoreFailed) and not feed.is_followed:

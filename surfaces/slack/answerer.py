@@ -485,7 +485,7 @@ class Answerer:
                 is_aside = partial(self._is_aside, person)
                 with self._interruptions.stop_on_later_message(delivery, thread, is_aside):
                     turn = self._run_question(question, person.principal, conversation, progress, person.ids)
-        except (StoreFailed, ChatAway):
+        except StoreFailed, ChatAway:
             raise
         except InterlockError as error:
             self._post_error(question, thread, error)

@@ -294,7 +294,7 @@ class SlackApprovers:
         """Return the user's principal id if they could approve and may read the change. Otherwise return ''."""
         try:
             principal = self._people.resolve_person(user).principal
-        except (PolicyDenied, BadInput):
+        except PolicyDenied, BadInput:
             return ""
         can_read = can_all_read_namespaces(self._runtime, [principal], change)
         return principal.id if can_read and self._client.is_eligible_approver(principal, change) else ""

@@ -204,7 +204,7 @@ class ButtonPressHandler:
             return self._describe_refused_request(refusal)
         try:
             change, is_new = submit_request(person.ids, change_id=generate_change_id(delivery.key))
-        except (StoreFailed, ChatAway):
+        except StoreFailed, ChatAway:
             raise
         except InterlockError as error:
             return self._describe_refused_request(error)

@@ -143,7 +143,7 @@ class SlackChangeNotifier:
         thread = self._threads.find_conversation_thread(conversation)
         try:
             change = self._client.get_redacted_change(event.change)
-        except (BadInput, NotFound, UnknownName):  # one invalid or deleted row must not hold up the others
+        except BadInput, NotFound, UnknownName:  # one invalid or deleted row must not hold up the others
             return
         if thread:
             self._show_change(thread, change, conversation)
@@ -302,7 +302,7 @@ class SlackChangeNotifier:
         ids = [*change.requesters, *self._runtime.people.list_ids_of_person(requester_id)]
         try:
             user, requester = self._channels.find_user(requester_id, ids)
-        except (NotFound, PolicyDenied):
+        except NotFound, PolicyDenied:
             return
         if not can_all_see_answer(self._runtime, [requester], turn.answer):
             return

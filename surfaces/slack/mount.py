@@ -155,5 +155,5 @@ def _is_parsable_request_body(body: bytes, content_type: str) -> bool:
         return (
             isinstance(json.loads(payload[0]), dict) if payload else "command" in form or "ssl_check" in form
         )
-    except (ValueError, RecursionError):
+    except ValueError, RecursionError:
         return False

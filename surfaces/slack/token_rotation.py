@@ -99,5 +99,5 @@ class TokenRotation:
             return _Tokens.model_validate_json(
                 jwe.decrypt_compact(str(ciphertext), self._encryption_key).plaintext or b""
             )
-        except (JoseError, ValueError):
+        except JoseError, ValueError:
             return None

@@ -159,7 +159,7 @@ class WatchRunner:
                 self._report_merge(watch, self._merges.team_principal)
             else:
                 self._merges.follow_new_merges(stored_watch, merge.repository)
-        except (StoreFailed, ChatAway):
+        except StoreFailed, ChatAway:
             raise
         except InterlockError as error:
             _log.warning("cannot follow %s: %s", merge, self._runtime.redactor.clean_text(error.message))
@@ -200,7 +200,7 @@ class WatchRunner:
         tool_runner = self._runtime.calls(owner, "", collected_evidence.append, cluster=watch.cluster)
         try:
             poll = poll_watch(watch, tool_runner.call_tool, self._runtime.redactor, self._clock.now())
-        except (PolicyDenied, Forbidden):
+        except PolicyDenied, Forbidden:
             self._notify_owner_and_stop_watch(
                 watch, f"Watch {watch.id} has ended: you may no longer read what it looks at.", "refused"
             )
@@ -245,7 +245,7 @@ class WatchRunner:
             if not can_see_answer(self._runtime, owner, turn.answer):
                 raise PolicyDenied("you may not see what the answer rests on", rule="watch-owner")
             digests = compute_finding_digests(self._runtime, owner, turn.answer)
-        except (StoreFailed, ChatAway):
+        except StoreFailed, ChatAway:
             raise
         except InterlockError as error:
             digests = [hash_finding_text(type(error).__name__ + getattr(error, "rule", ""))]

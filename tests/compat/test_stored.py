@@ -35,7 +35,7 @@ def holds(now: Any, then: Any) -> bool:
             key in now and holds(now[key], each) for key, each in then.items() if key not in TEMPORARY_FIELDS
         )
     if isinstance(then, list):
-        return isinstance(now, list) and len(now) == len(then) and all(map(holds, now, then))
+        return isinstance(now, list) and len(now) == len(then) and all(map(holds, now, then, strict=False))
     return bool(now == then)
 
 

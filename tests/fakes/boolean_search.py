@@ -16,7 +16,7 @@ class Unreadable(Exception):
     """No such expression."""
 
 
-def parsed(text: str, leaf: Callable[[str], Test[T]]) -> Test[T]:
+def parsed[T](text: str, leaf: Callable[[str], Test[T]]) -> Test[T]:
     """The expression as a test; `leaf` reads one term."""
     tokens = [found[1] for found in _TOKEN.finditer(text)]
     test = _any(tokens, leaf, "")
@@ -40,7 +40,7 @@ def has_phrase(phrase: str, text: str) -> bool:
     return bool(re.search(rf"(?i)(?<![^\W_]){re.escape(phrase)}(?![^\W_])", text))
 
 
-def _any(tokens: list[str], leaf: Callable[[str], Test[T]], field: str) -> Test[T]:
+def _any[T](tokens: list[str], leaf: Callable[[str], Test[T]], field: str) -> Test[T]:
     tests = [_all(tokens, leaf, field)]
     while tokens and tokens[0] == "OR":
         tokens.pop(0)
@@ -48,7 +48,7 @@ def _any(tokens: list[str], leaf: Callable[[str], Test[T]], field: str) -> Test[
     return lambda one: any(test(one) for test in tests)
 
 
-def _all(tokens: list[str], leaf: Callable[[str], Test[T]], field: str) -> Test[T]:
+def _all[T](tokens: list[str], leaf: Callable[[str], Test[T]], field: str) -> Test[T]:
     tests: list[Test[T]] = []
     while tokens and tokens[0] not in (")", "OR"):
         token = tokens.pop(0)

@@ -153,7 +153,7 @@ class CloudLogging:
             return refuse(403, "PERMISSION_DENIED", "Permission denied for all log views")
         try:
             return self._list_entries(request.json, FilterParser(request.json["filter"]).parse_filter())
-        except (ValueError, IndexError):
+        except ValueError, IndexError:
             return refuse(400, "INVALID_ARGUMENT", "Unparseable filter")
 
     def _list_entries(self, body, test_entry):

@@ -7,7 +7,7 @@ from collections.abc import Callable
 from dataclasses import dataclass
 from datetime import UTC, datetime
 from pathlib import Path
-from typing import Any, TypeAlias
+from typing import Any
 
 import yaml
 
@@ -19,9 +19,9 @@ from .kube_api import KubeApi
 
 NOW = datetime(2026, 3, 2, 12, 0, tzinfo=UTC)
 Json = dict[str, Any]
-Make: TypeAlias = Callable[..., Json]
-MakeCalls: TypeAlias = Callable[..., ToolRunner]
-Serve: TypeAlias = Callable[[Replay | KubeApi], ClusterReads]
+type Make = Callable[..., Json]
+type MakeCalls = Callable[..., ToolRunner]
+type Serve = Callable[[Replay | KubeApi], ClusterReads]
 
 
 @dataclass(frozen=True)

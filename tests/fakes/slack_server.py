@@ -213,7 +213,7 @@ class Slack(Workspace):
         try:
             await sockets[number % len(sockets)].send_json(said)
             await asyncio.wait_for(done.wait(), self.patience)
-        except (TimeoutError, ConnectionError):
+        except TimeoutError, ConnectionError:
             return False
         return True
 
@@ -232,7 +232,7 @@ class Slack(Workspace):
                 session.post(self.installed.request_url, data=body, headers=headers) as answer,
             ):
                 return answer.status == 200
-        except (TimeoutError, OSError):
+        except TimeoutError, OSError:
             return False
 
     def _events_of(self, message: dict[str, Any]) -> Iterator[dict[str, Any]]:

@@ -81,7 +81,7 @@ def parse_front_matter(lines: Sequence[str]) -> dict[str, object]:
     )
     try:
         document = load_yaml("\n".join(lines[1 : next(end_indexes, 0)]))
-    except (yaml.YAMLError, ValueError, RecursionError):
+    except yaml.YAMLError, ValueError, RecursionError:
         return {}
     return {str(key): value for key, value in document.items()} if isinstance(document, dict) else {}
 

@@ -40,7 +40,7 @@ def iter_executed_changes(services: HasStore, cluster: str, since: datetime) -> 
         ):
             try:
                 change = _build_signed_change(store, row)
-            except (BadInput, UnknownName):  # this version does not know the row's action
+            except BadInput, UnknownName:  # this version does not know the row's action
                 continue
             if change and change.ended >= since:
                 yield change

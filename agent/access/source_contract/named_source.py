@@ -5,7 +5,7 @@ from __future__ import annotations
 from abc import abstractmethod
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from functools import partial
-from typing import Any, ClassVar, Generic, TypeVar
+from typing import Any, ClassVar
 
 from pydantic import JsonValue
 
@@ -23,11 +23,10 @@ from interlock.core.settings import Settings
 from interlock.tools.named_sources import NamedSources
 from interlock.tools.registry import ToolRunner
 
-SetT = TypeVar("SetT", bound=NamedSources[Any])
 _MAX_PARALLEL_CHECKS = 16
 
 
-class NamedSource(Source, Generic[SetT]):
+class NamedSource[SetT: NamedSources[Any]](Source):
     """A source whose entries each have a name, `readers` and a label in policies."""
 
     set_type: type[SetT]

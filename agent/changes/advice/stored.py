@@ -64,7 +64,7 @@ def load_advice(runtime: StoredAdviceServices, readers: Sequence[Principal], cha
         return None
     try:
         advice = _read_advice(runtime, readers, change)
-    except (StoreFailed, ValidationError):
+    except StoreFailed, ValidationError:
         advice = Advice(state="unfinished", reason="it cannot be read from the database")
     if advice is None and runtime.has_language_model:
         advice = Advice(state="pending")

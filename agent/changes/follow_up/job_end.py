@@ -64,7 +64,7 @@ def read_deleted_job_outcome(call_tool: ToolCaller, job_args: dict[str, JsonValu
     """Return "succeeded" or "failed" from the history, "awaited" if it may still record that, or else "unknown"."""
     try:
         history = view_json(call_tool("object_history", job_args | {"limit": 1}).data)
-    except (NotFound, NotServed, PolicyDenied, Forbidden):
+    except NotFound, NotServed, PolicyDenied, Forbidden:
         return "unknown"
     version = history.get_children("versions")[0]
     start = since.replace(microsecond=0)
@@ -97,7 +97,7 @@ def _read_job(job: ObjectRef, call_tool: ToolCaller, change: Change) -> tuple[Re
             ending = _read_deleted_job(job_args, call_tool, change.requested_at)
     except StoreFailed:
         raise
-    except (PolicyDenied, Forbidden):
+    except PolicyDenied, Forbidden:
         return "unknown", f"I cannot tell how {job} ends: I may not read it for its requester."
     except InterlockError:
         return "awaited", f"{job} could not be read. I keep trying."

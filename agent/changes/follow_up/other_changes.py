@@ -134,7 +134,7 @@ def find_other_changes(
                 tool_runner.call_tool("recent_changes", {"namespace": namespace, "minutes": minutes})
             )
             changes += parse_changes_from_tool_data(evidence[-1].data)
-        except (Forbidden, PolicyDenied):
+        except Forbidden, PolicyDenied:
             if namespace in names_by_namespace:
                 raise
             is_whole = False

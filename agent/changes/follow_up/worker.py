@@ -122,7 +122,7 @@ class FollowUpWorker:
         previous_progress, symptom = self._follow_ups.get(change_id)
         try:
             change = self._client.get_redacted_change(change_id)
-        except (NotFound, BadInput):
+        except NotFound, BadInput:
             change = None
         if change is None or change.id != change_id:  # A joined change has its own follow-up.
             with self._runtime.store.write() as connection:

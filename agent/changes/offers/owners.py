@@ -109,7 +109,7 @@ class GitOwnershipChecker:
         action, request_args = add_pod_replacements(action, args, context)
         try:
             self.predict_change(tool_runner.principal, action, request_args, context)
-        except (Forbidden, NotFound, NotServed, Unreachable):
+        except Forbidden, NotFound, NotServed, Unreachable:
             if needs_reads:
                 raise
         return action, request_args

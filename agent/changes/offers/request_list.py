@@ -179,7 +179,7 @@ class _RequestSearch:
             return None, []
         try:
             listing = self.context.get_cluster_reader(self.cluster).list_metadata("namespaces")
-        except (Forbidden, NotServed, Unreachable):
+        except Forbidden, NotServed, Unreachable:
             return [], ["not read: the namespaces, so the actions in them are not listed"]
         names = sorted(
             namespace.name for namespace in listing.objects if self._admit_namespace(namespace.name)

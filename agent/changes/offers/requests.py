@@ -241,7 +241,7 @@ def withdraw_own_request(
         return False
     try:
         require_change_client(runtime).withdraw_change(principal, change.id, note=note, stops_run=True)
-    except (PolicyDenied, TransitionNotAllowed):
+    except PolicyDenied, TransitionNotAllowed:
         return False
     return True
 

@@ -313,7 +313,7 @@ def _parse_timestamp_field(raw_alert: Mapping[str, JsonValue], key: str, locatio
         return None
     try:
         return parse_time(raw_time) if isinstance(raw_time, str) else parse_epoch_time(raw_time)
-    except (ValueError, OverflowError):
+    except ValueError, OverflowError:
         raise BadInput(f"{location}: {key} {raw_time!r} is not a timestamp") from None
 
 

@@ -127,7 +127,7 @@ def _extract_alert_label_sets(alert: JsonView) -> list[dict[str, str]]:
     if isinstance(firing, str) and firing.lstrip().startswith("["):
         try:
             firing = json.loads(firing)
-        except (ValueError, RecursionError):
+        except ValueError, RecursionError:
             firing = ""
     if isinstance(firing, list):
         label_sets = [

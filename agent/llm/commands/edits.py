@@ -23,7 +23,7 @@ def translate_patch(command: KubectlCommand, target: KubeObject) -> Document:
     patch_text = command.flags.get("-p") or command.flags.get("--patch", "")
     try:
         patch: JsonValue = json.loads(json.dumps(parse_yaml(patch_text, "the patch")))
-    except (BadInput, TypeError, ValueError):  # YAML also has dates, which JSON lacks.
+    except BadInput, TypeError, ValueError:  # YAML also has dates, which JSON lacks.
         return {}
     patch_type = command.flags.get("--type", "strategic")
     after: JsonValue = None

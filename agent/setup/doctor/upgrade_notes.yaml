@@ -104,7 +104,7 @@
     - "**Security:** Indexing a PDF imported Python modules from the current folder. Check machines that indexed in a folder that you do not trust."
     - "**Security:** Do not paste commands from earlier answers. They run on your current context, and have no warning."
     - "The migration reads all stored history, evidence and conversations once, to mask secrets. It does not mask backups, recordings, proposals or the audit log."
-    - "Upgrade a separate approvals service first. Interlock needs Python 3.11 to 3.14."
+    - "Upgrade a separate approvals service first."
     - "If a PostgreSQL source uses the login of the owner of Interlock's own database, give the source its own login."
     - "With approvals on, let your sign-in provider grant MCP clients the scope `interlock:request`."
     - "Check who is in the groups of `policy.yaml` and of the SCIM directory, because the restrictions of wiki pages now count them too."
@@ -355,6 +355,7 @@
     - change: Without a language model, or when none answers, a question gets a fixed report on the namespaces and workloads that it names exactly. Counts, lists, values, "is it safe" and other languages are no longer understood, also in scheduled checks.
       action: Set `agent.model`, or use the commands that the upgrade notes list, such as `interlock sql`. Check scripts and scheduled checks that ask such questions, because they still get an answer.
   details:
+    - "Interlock needs Python 3.14. Install it with `uv tool install --force --python 3.14`, as [the manual](docs/operate/upgrade.md) shows. Copy the installation steps of the [CI recipe](docs/reference/ci-files.md) again. In a clone, run `make clean`. If you build the image with your own `BASE`, it must have Python 3.14 as `python3`."
     - "Without a language model, count and list objects with `interlock sql`, read logs with `interlock logs`, and list the changes of a period with `interlock changes --since 2h`. No command judges whether an action is safe; the card of `interlock request` shows its dry run and its risk."
     - "For code, use `interlock values`, `interlock owner`, `interlock search` and `interlock drift`. For a Terraform plan, use `interlock review --workspace NAME`."
     - "For other sources, use `interlock tools call` with `metrics_measure`, `metrics_query`, `alerts_list`, `cloud_resources`, `platform_runs`, `platform_versions`, `platform_endpoints` or `platform_cost`. Across clusters, use `fleet_health`, `fleet_find` or `fleet_diff`. Slack and the browser have no such commands, and need a language model."

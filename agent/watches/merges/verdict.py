@@ -73,7 +73,7 @@ def check_merge(
         evidence = tool_runner.call_tool(
             ReadMergeStatus.name, {"repository": merge.repository, "number": merge.number}
         )
-    except (PolicyDenied, StoreFailed):
+    except PolicyDenied, StoreFailed:
         raise
     except InterlockError as error:
         failing_since = merge.failing_since or now

@@ -201,6 +201,6 @@ def _can_parse(language: str, text: str) -> bool:
         else:
             # Events neither build objects nor expand aliases.
             deque(yaml.parse(text, Loader=BoundedLoader), maxlen=0)
-    except (ValueError, RecursionError, yaml.YAMLError):
+    except ValueError, RecursionError, yaml.YAMLError:
         return False
     return True

@@ -142,7 +142,7 @@ def _read_bearer_token(user: JsonView) -> str:
     token, file = user.get_text("token"), user.get_text("tokenFile")
     try:
         return _read_token_file(Path(file)) if file else token
-    except (OSError, ValueError):
+    except OSError, ValueError:
         if token:
             return token
         raise

@@ -47,7 +47,7 @@ def _measure_folder(root: str) -> int:
     while folders:
         try:
             entries = list(os.scandir(folders.pop()))
-        except (FileNotFoundError, NotADirectoryError):
+        except FileNotFoundError, NotADirectoryError:
             continue
         used_bytes += sum(map(_measure_entry, entries))
         folders += [entry.path for entry in entries if entry.is_dir(follow_symlinks=False)]
@@ -57,5 +57,5 @@ def _measure_folder(root: str) -> int:
 def _measure_entry(entry: os.DirEntry[str]) -> int:
     try:
         return max(entry.stat(follow_symlinks=False).st_blocks * 512, _MIN_ENTRY_BYTES)
-    except (FileNotFoundError, NotADirectoryError):
+    except FileNotFoundError, NotADirectoryError:
         return 0

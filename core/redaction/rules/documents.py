@@ -88,7 +88,7 @@ def find_aligned_column_secrets(raw: bytes) -> Iterator[SecretMatch]:
         rows = table.group().split(b"\n")
         column_starts = [dashes.start() for dashes in _ALIGNED_CELL_PATTERN.finditer(rows[1])]
         row_starts = accumulate((len(row) + 1 for row in rows), initial=table.start())
-        cell_rows = map(partial(_split_aligned_row, column_starts), rows, row_starts)
+        cell_rows = map(partial(_split_aligned_row, column_starts), rows, row_starts, strict=False)
         yield from _iter_cell_secrets(cell_rows, _read_secret_name)
 
 

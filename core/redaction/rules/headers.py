@@ -51,7 +51,7 @@ def _decode_base64_or_empty(encoded: bytes) -> bytes:
         return base64.b64decode(
             encoded.rstrip(b"=") + b"=" * (-len(encoded.rstrip(b"=")) % 4), altchars=b"-_"
         )
-    except (binascii.Error, ValueError):
+    except binascii.Error, ValueError:
         return b""
 
 

@@ -180,7 +180,7 @@ def _read_data_syntax(parse: Callable[[str], object], text: str, hidden: bytearr
     """Read JSON or TOML. Their parsers give no positions, but the tokens of a valid text are simple."""
     try:
         parse(text)
-    except (ValueError, RecursionError):
+    except ValueError, RecursionError:
         return None
     syntax = Syntax()
     for token in _DATA_TOKEN_PATTERN.finditer(text):

@@ -7,11 +7,9 @@ import shlex
 from collections.abc import Callable
 from dataclasses import dataclass
 from string import Template
-from typing import Generic, NamedTuple, TypeVar
+from typing import NamedTuple
 
 from evals.bench.features.site import Site, WrongAnswerError
-
-AnySite = TypeVar("AnySite", bound=Site)
 
 
 class Sample(NamedTuple):
@@ -22,7 +20,7 @@ class Sample(NamedTuple):
 
 
 @dataclass(frozen=True)
-class Step(Generic[AnySite]):
+class Step[AnySite: Site]:
     """`name` is the interface, or the peer. A warm step calls a running server, whose first call is not counted."""
 
     name: str

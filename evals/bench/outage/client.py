@@ -46,7 +46,7 @@ def send_request(
     except urllib.error.HTTPError as error:
         status = error.code
         content += error.read()
-    except (OSError, HTTPException):
+    except OSError, HTTPException:
         status = 0
     return Response(status, content.decode(errors="replace"), time.monotonic() - started_at)
 

@@ -36,7 +36,7 @@ FORGE_URL = "https://forge.example.com"
 MANIFEST_PATH = "apps/prices.yaml"
 _RELEASE_IMAGE = "registry.example.com/interlock:0.7.0"
 _RELEASE_INIT_COMMAND = f"""
-uvx --python '>=3.11,<3.15' -c release/constraints.txt --from ./release interlock init --team ops.example.com \\
+uvx --python 3.14 -c release/constraints.txt --from ./release interlock init --team ops.example.com \\
   --image {_RELEASE_IMAGE} --postgres 'postgresql://interlock@db.example.com/interlock?sslmode=require' \\
   --issuer https://id.example.com --approvers sre --askers engineering --ca ca.crt \\
   --slack --alert-channel {CHANNEL} --alert-audience sre --knowledge https://git.example.com/ops/runbooks.git \\

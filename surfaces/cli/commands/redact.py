@@ -55,7 +55,7 @@ def redact(as_json: bool, batch: bool) -> None:
                 f"line {line_number} is not UTF-8: it has the byte 0x{line[error.start]:02X}",
                 hint=SAVE_AS_UTF8_HINT,
             ) from None
-        except (ValueError, KeyError, TypeError, RecursionError):
+        except ValueError, KeyError, TypeError, RecursionError:
             raise BadInput(f"line {line_number} is not a JSON object with id and text") from None
         redacted = redactor.clean(Untrusted(str(text)))
         spans = [{"start": span.start, "end": span.end, "kind": span.kind} for span in redacted.spans]

@@ -275,7 +275,7 @@ def _is_input_redirected() -> bool:
     """Return whether a pipe or a file is on standard input. Even an empty one stands for a plan, which failed."""
     try:
         return sys.stdin is not None and not stat.S_ISCHR(os.fstat(sys.stdin.fileno()).st_mode)
-    except (OSError, ValueError):  # replaced by a program that embeds the command
+    except OSError, ValueError:  # replaced by a program that embeds the command
         return not sys.stdin.isatty()
 
 
@@ -284,7 +284,7 @@ def _has_piped_input() -> bool:
     try:
         is_readable = not sys.stdin.isatty() and select.select([sys.stdin], [], [], _PIPE_WAIT_SECONDS)[0]
         return bool(is_readable and os.read(sys.stdin.fileno(), 1))
-    except (OSError, ValueError):
+    except OSError, ValueError:
         return False
 
 

@@ -104,7 +104,7 @@ def _read_batch_queries(batch_file: Path) -> list[dict[str, str]]:
         try:
             row = json.loads(line)
             rows.append({"id": row["id"], "query": str(row["query"])})
-        except (ValueError, KeyError, TypeError, RecursionError):
+        except ValueError, KeyError, TypeError, RecursionError:
             raise BadInput(
                 f"{batch_file} line {line_number} is not a JSON object with id and query"
             ) from None

@@ -111,7 +111,7 @@ class SourceSearch:
         for product, resource in DEPLOYER_RESOURCES.items():
             try:
                 objects = self._list_objects(reader, resource)
-            except (NotServed, UnknownName):
+            except NotServed, UnknownName:
                 continue
             click.echo(f"{product}: installed, and needs no settings")
             deployers += objects

@@ -157,7 +157,7 @@ _OPTIONS = (
 )
 
 
-def add_team_options(command: _Command) -> _Command:
+def add_team_options[Command: Callable[..., None]](command: _Command) -> _Command:
     for add_option in reversed(_OPTIONS):
         command = add_option(command)
     return command

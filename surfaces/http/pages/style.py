@@ -28,7 +28,7 @@ def _read_assets(*names: str) -> str:
     if all(name.endswith(".js") for name in names):  # in CSS, a space after a bracket can select descendants
         lines = (_remove_optional_spaces(line) for line in lines)
     code_lines = [line for line in lines if line and not line.startswith("//")]
-    return "".join(map(_end_line, code_lines, [*code_lines[1:], ""]))
+    return "".join(map(_end_line, code_lines, [*code_lines[1:], ""], strict=False))
 
 
 def _remove_optional_spaces(line: str) -> str:

@@ -113,7 +113,7 @@ def _read_plugin_tools(settings: Settings, catalog: Catalog) -> dict[str, Messag
         return {}
     try:
         return {tool["name"]: tool for tool in json.loads(path.read_bytes())}
-    except (OSError, ValueError, LookupError, TypeError):
+    except OSError, ValueError, LookupError, TypeError:
         return None
 
 

@@ -58,7 +58,7 @@ def answer_handshake(streams: ClientStreams, replies: Message) -> list[str]:
                 continue
             result = _find_result(replies, request, is_initialized=bool(pending_lines))
             reply = {"jsonrpc": "2.0", "id": request["id"], "result": result}
-        except (ValueError, LookupError, TypeError, AttributeError, RecursionError):
+        except ValueError, LookupError, TypeError, AttributeError, RecursionError:
             return [*pending_lines, line]
         streams.send_message(reply)
         if request["method"] == "initialize":

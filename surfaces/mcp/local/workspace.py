@@ -74,7 +74,7 @@ async def _fetch_root_uris(session: ServerSession) -> list[str]:
     try:
         with anyio.fail_after(_ROOTS_SECONDS, shield=True):
             result = await session.send_request(ListRootsRequest(), ListRootsResult)
-    except (MCPError, TimeoutError, ValidationError):
+    except MCPError, TimeoutError, ValidationError:
         log.warning("the client did not list its roots, so the current folder is the workspace")
         return []
     return [str(root.uri) for root in result.roots]

@@ -132,7 +132,7 @@ def can_run_with_two_approvals(gate, action, args):
         ).proposal
         require_authorized_approver(gate.decider("ben"), proposal, policy, "approve", now)
         enforce_freezes_and_caps(proposal, policy, now, ())
-    except (PolicyDenied, RetryLater):
+    except PolicyDenied, RetryLater:
         return False
     approvers = {approver: policy.get_groups(approver) for approver in ("oidc:ben", "oidc:dan")}
     return unmet_requirements(get_proposal_approval_requirements(proposal, policy), approvers) is None

@@ -25,7 +25,7 @@ def is_equal_or_unknown(value, expected):
             is_equal_or_unknown(value[key], expected[key]) for key in value
         )
     if isinstance(value, list) and isinstance(expected, list):
-        return len(value) == len(expected) and all(map(is_equal_or_unknown, value, expected))
+        return len(value) == len(expected) and all(map(is_equal_or_unknown, value, expected, strict=False))
     return isinstance(value, Unknown) or (type(value), value) == (type(expected), expected)
 
 

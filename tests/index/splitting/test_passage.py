@@ -54,10 +54,11 @@ def test_hardly_any_section_of_public_runbooks_is_longer_than_the_model_reads(sh
         pytest.skip(f"not run: {model.reason}; {model.hint}")
     from tokenizers import Tokenizer
 
-    tokenizer = Tokenizer.from_file(str(model.folder / model_manifest.TOKENIZER_FILE))
-    tokenizer.no_truncation()
+    tokenizer = Tokenizer.from_file(str(model.folder / model_manifest.TOKENIZER_FILE)).compile()
     chunks: tuple[Chunk, ...] = load_folder_corpus(
         shared_dir / "data" / "runbooks" / "corpus", redact=str
     ).chunks
-    read = tokenizer.encode_batch([build_embedding_text(c.title, c.heading_path, c.text) for c in chunks])
+    read = tokenizer.encode_batch(
+        [build_embedding_text(c.title, c.heading_path, c.text) for c in chunks], padding=None, truncation=None
+    )
     assert sum(len(each.ids) > MAX_TOKENS + 2 for each in read) / len(chunks) < 0.005

@@ -247,7 +247,7 @@ def _answer(port: int, pki: Path, path: str) -> bytes:
     try:
         connection.request("GET", path)
         return connection.getresponse().read()
-    except (OSError, HTTPException):
+    except OSError, HTTPException:
         return b""
     finally:
         connection.close()

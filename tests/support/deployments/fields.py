@@ -65,7 +65,7 @@ def normalize_subject(subject: str) -> str:
 def is_same_value(first: Any, second: Any) -> bool:
     """Compare with types. Go and Python print the same 64-bit float with different digits."""
     if isinstance(first, list) and isinstance(second, list):
-        return len(first) == len(second) and all(map(is_same_value, first, second))
+        return len(first) == len(second) and all(map(is_same_value, first, second, strict=False))
     if isinstance(first, dict) and isinstance(second, dict):
         return first.keys() == second.keys() and all(is_same_value(first[key], second[key]) for key in first)
     if {type(first), type(second)} == {int, float}:

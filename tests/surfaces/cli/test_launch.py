@@ -48,7 +48,7 @@ def test_an_interrupt_is_found_inside_the_error_that_wraps_it():
         def __set_name__(self, owner, name):
             raise KeyboardInterrupt
 
-    with pytest.raises((RuntimeError, KeyboardInterrupt)) as raised:  # Python 3.11 wraps it
+    with pytest.raises(KeyboardInterrupt) as raised:
         type("Table", (), {"column": InterruptedField()})
     assert is_caused_by_interrupt(raised.value)
     assert not is_caused_by_interrupt(RuntimeError())

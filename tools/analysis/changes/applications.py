@@ -203,7 +203,7 @@ class ApplicationReader:
     ) -> Sequence[KubeObject]:
         try:
             return cluster.list_objects(resource, namespace).objects
-        except (NotServed, UnknownName):
+        except NotServed, UnknownName:
             return ()
         except InterlockError as error:
             self._limits.append(report_error_gap("changes", error))

@@ -175,7 +175,7 @@ def _read_object_edits(forge: Forge, commit: Commit, patch: Patch) -> tuple[Obje
         text_after = (
             "" if patch.deleted else forge.fetch_file_at_revision(commit.repository, patch.path, commit.sha)
         )
-    except (ServiceRefused, BadInput):  # too large, or not a file; the lines of the patch are still used
+    except ServiceRefused, BadInput:  # too large, or not a file; the lines of the patch are still used
         return ()
     original_text = (
         reverse_apply_patch(text_after, patch.text) if len(text_after) <= _MAX_FILE_LENGTH else None

@@ -86,7 +86,7 @@ def diff_manifest_objects(before: str, after: str) -> list[ObjectEdit]:
     """
     try:
         old_objects, new_objects = _parse_manifest_objects(before), _parse_manifest_objects(after)
-    except (yaml.YAMLError, ValueError, RecursionError):
+    except yaml.YAMLError, ValueError, RecursionError:
         return []
     edits = [
         _build_object_edit(ref, old_objects[ref], new_objects[ref])

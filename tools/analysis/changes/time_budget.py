@@ -65,7 +65,7 @@ class PlatformTimeBudget:
         return None
 
 
-def read_with_cache(
+def read_with_cache[T](
     platform: Platform,
     key: Hashable,
     read: Callable[[], T],

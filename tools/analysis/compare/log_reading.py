@@ -50,7 +50,7 @@ def measure_line_bytes(line: _HasText) -> int:
     return len(line.text.encode(errors="replace"))
 
 
-def select_newest_lines(lines: Sequence[_Line], max_bytes: int) -> Sequence[_Line]:
+def select_newest_lines[Line: _HasText](lines: Sequence[_Line], max_bytes: int) -> Sequence[_Line]:
     """Return the last lines that fit. No line is cut, because the redactor may miss a part of a secret."""
     byte_count = 0
     for index in reversed(range(len(lines))):

@@ -75,7 +75,7 @@ class AddressBook:
             try:
                 listing = self._inventory.cluster.list_metadata("namespaces")
                 self._namespaces = frozenset(namespace.name for namespace in listing.objects)
-            except (Forbidden, NotServed):
+            except Forbidden, NotServed:
                 self._namespaces = frozenset()
         return self._namespaces
 
@@ -141,7 +141,7 @@ class AddressBook:
     def _look_up_pod_owner(self, ip: str) -> ObjectRef | None:
         try:
             pods = self._inventory.cluster.list_objects("pods", field_selector=f"status.podIP={ip}").objects
-        except (BadInput, Forbidden, NotServed):
+        except BadInput, Forbidden, NotServed:
             return None
         matching_pods = [
             pod for pod in pods if _has_own_address(pod) and pod.get_text("status", "podIP") == ip

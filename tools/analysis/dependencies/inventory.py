@@ -57,7 +57,7 @@ class Inventory:
         """Return whether the cluster has a kind. Its absence adds no limit."""
         try:
             self.cluster.discovery.resolve_resource_type(resource)
-        except (NotServed, UnknownName, Forbidden):
+        except NotServed, UnknownName, Forbidden:
             return False
         return True
 

@@ -37,5 +37,5 @@ def sample_deployments(cluster: ClusterReads, namespace: str = "") -> Listing | 
         return cluster.list_metadata(
             "deployments.apps", namespace or None, limit=MIN_DEPLOYMENTS_FOR_SELECTED_HISTORY
         )
-    except (Forbidden, NotServed):
+    except Forbidden, NotServed:
         return None

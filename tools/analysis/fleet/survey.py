@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
-from typing import TYPE_CHECKING, Generic, TypeVar
+from typing import TYPE_CHECKING
 
 from pydantic import Field
 
@@ -21,7 +21,6 @@ from interlock.tools.tool import Args, Context
 if TYPE_CHECKING:  # listing the tools does not need an HTTP client
     from interlock.core.clusters.directory import ClusterDirectory
 
-T = TypeVar("T")
 _MAX_PARALLEL_CLUSTERS = 16
 
 
@@ -43,7 +42,7 @@ class Fleet:
 
 
 @dataclass(frozen=True)
-class Survey(Generic[T]):
+class Survey[T]:
     """The result of each cluster that was read, and the reason for each that was not, in configured order."""
 
     results: dict[str, T]
@@ -58,7 +57,7 @@ def get_fleet(context: Context) -> Fleet:
     return fleet
 
 
-def survey_clusters(
+def survey_clusters[T](
     tool: str, clusters: Sequence[str], namespace: str, context: Context, read_cluster: Callable[[str], T]
 ) -> Survey[T]:
     """Call `read_cluster` for each cluster that the policy allows, each within its own time limit."""

@@ -26,7 +26,7 @@ class NamespaceContext(ObjectGraph):
         assert self.cluster is not None
         try:
             return self.cluster.list_objects(kind, namespace).objects
-        except (NotServed, UnknownName):
+        except NotServed, UnknownName:
             self.unserved_kinds[kind] = None
             return None
 

@@ -146,7 +146,7 @@ def _find_tracking_argocd_application(
 def _list_argocd_applications(reads: ClusterReads) -> Sequence[KubeObject]:
     try:
         return reads.list_objects(ARGO_APPLICATIONS).objects
-    except (NotServed, UnknownName):
+    except NotServed, UnknownName:
         # An API group whose backing service is broken looks as if it did not exist.
         if any(problem.startswith("argoproj.io:") for problem in reads.discovery.problems):
             raise Unreachable(
@@ -240,7 +240,7 @@ def _find_controller_reference(subject: KubeObject) -> JsonView | None:
 def _fetch_built_in_owner(reads: ClusterReads, ref: JsonView, child: KubeObject) -> KubeObject | None:
     try:
         return reads.get(ref.get_text("kind").lower(), ref.get_text("name"), child.namespace or None)
-    except (NotFound, NotServed):
+    except NotFound, NotServed:
         return None
 
 

@@ -4,13 +4,13 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator
-from typing import Literal, TypeAlias
+from typing import Literal
 
 from interlock.core.text.wording import format_count
 from interlock.tools.typed_tool import ToolData
 
 TOOL_NAME = "sql_query"
-Cell: TypeAlias = bool | int | float | str | None
+type Cell = bool | int | float | str | None
 
 
 class ResultColumn(ToolData):

@@ -257,5 +257,5 @@ def load_documents(text: str) -> list[JsonView]:
             for document in yaml.load_all(text, BoundedLoader)
             if isinstance(document, dict)
         ]
-    except (yaml.YAMLError, ValueError):
+    except yaml.YAMLError, ValueError:
         return []

@@ -287,7 +287,7 @@ def _list_served_objects(
 ) -> Sequence[KubeObject]:
     try:
         return cluster.list_objects(resource, namespace).objects
-    except (NotServed, UnknownName):
+    except NotServed, UnknownName:
         return ()
 
 

@@ -114,7 +114,7 @@ def _is_inside_source(named: NamedSource, path: str) -> bool:
     try:
         resolved_path = (folder / path).resolve()
         resolved_path.exists()
-    except (OSError, ValueError, RuntimeError):  # no file can have this name
+    except OSError, ValueError, RuntimeError:  # no file can have this name
         return False
     if not resolved_path.is_relative_to(folder):
         return False

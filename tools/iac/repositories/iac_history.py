@@ -268,7 +268,7 @@ def _follow_renames(
         try:
             former_paths = list_former_paths(location.repository, location.path)
             commit_filter = replace(commit_filter, paths=(location.path, *former_paths))
-        except (NotServed, Unreachable):
+        except NotServed, Unreachable:
             search.notes.append("earlier names of the file could not be followed")
     elif location.to_source_path(location.path) and commit_filter.paths:
         commit_filter = replace(commit_filter, paths=_add_moved_paths(location, search))

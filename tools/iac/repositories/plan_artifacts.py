@@ -175,7 +175,7 @@ def _extract_file(content: bytes, name: str) -> bytes:
     try:
         with open_zip(io.BytesIO(content)) as archive, archive.open(name) as file:
             plan = file.read(MAX_RESPONSE_BYTES + 1)
-    except (KeyError, zipfile.BadZipFile, zlib.error, EOFError, RuntimeError):
+    except KeyError, zipfile.BadZipFile, zlib.error, EOFError, RuntimeError:
         raise BadInput(f"the artifact has no readable {name}", hint="check `pipeline.file`") from None
     if len(plan) > MAX_RESPONSE_BYTES:
         raise BadInput(f"{name} of the artifact has more than {MAX_RESPONSE_BYTES:,} bytes")

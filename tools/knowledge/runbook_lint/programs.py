@@ -112,7 +112,7 @@ def read_last_commit_date(file: Path) -> date | None:
         path = join(repository.inside(file.parent), file.name)
         output = repository.read("log", "-1", "--format=%cs", repository.commit, "--", path)
         return date.fromisoformat(output.decode("ascii", "replace").strip())
-    except (InterlockError, ValueError):
+    except InterlockError, ValueError:
         return None
 
 

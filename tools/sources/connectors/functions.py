@@ -5,11 +5,10 @@ from __future__ import annotations
 import inspect
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass
-from typing import Any, TypeVar, get_type_hints
+from typing import Any, get_type_hints
 
 from interlock.tools.tool import Args, Context
 
-FunctionT = TypeVar("FunctionT", bound=Callable[..., object])
 _TOOL_MARKER_ATTRIBUTE = "__interlock_tool__"
 _RESERVED_ARGUMENTS = ("source", "workspace")
 
@@ -28,7 +27,7 @@ class ToolFunction:
     call: Callable[[Any, dict[str, Any], Context], object]
 
 
-def tool(function: FunctionT) -> FunctionT:
+def tool[FunctionT: Callable[..., object]](function: FunctionT) -> FunctionT:
     """Mark a method of a `Connector` as a tool. It remains an ordinary method.
 
     The model reads the docstring as the tool's description. Each parameter needs a type, and a parameter of

@@ -72,7 +72,7 @@ class GrafanaServer:
         )
         try:
             full_link = self.parse_link(urljoin(self.settings.url, response.headers.get("location", "")))
-        except (BadInput, ValueError):
+        except BadInput, ValueError:
             full_link = None
         if full_link is None or full_link.page == "short":
             raise NotFound(

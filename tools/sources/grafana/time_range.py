@@ -54,7 +54,7 @@ def find_time_zone(name: str) -> tzinfo | None:
         return UTC
     try:
         return ZoneInfo(name)
-    except (ZoneInfoNotFoundError, ValueError, OSError):
+    except ZoneInfoNotFoundError, ValueError, OSError:
         return None
 
 
@@ -75,7 +75,7 @@ def resolve_time_range(start_text: str, end_text: str, now: datetime, shift: str
             start = _apply_operations(start, f"-{shift}", rounds_up=False)
             end = _apply_operations(end, f"-{shift}", rounds_up=True)
         time_range = TimeRange(start.astimezone(UTC), min(end.astimezone(UTC), now.astimezone(UTC)))
-    except (ValueError, OverflowError, OSError):
+    except ValueError, OverflowError, OSError:
         raise BadInput(
             f"cannot read the time range from {start_text[:40]!r} to {end_text[:40]!r}",
             hint="write now-6h, now-1d/d, Unix milliseconds or 2026-03-02T10:00:00Z",

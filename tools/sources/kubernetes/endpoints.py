@@ -26,7 +26,7 @@ def count_ready_service_addresses(cluster: ClusterReads, namespace: str) -> dict
         addresses_by_service = _collect_ready_addresses_from_slices(
             cluster.list_objects("endpointslices.discovery.k8s.io", namespace or None).objects
         )
-    except (NotServed, UnknownName):
+    except NotServed, UnknownName:
         addresses_by_service = _collect_ready_addresses_from_endpoints(
             cluster.list_objects("endpoints", namespace or None).objects
         )

@@ -112,7 +112,7 @@ def _require_namespace_and_object_exist(cluster: ClusterReads, args: EventsArgs)
     if args.kind and args.name:
         try:
             find_object(cluster, args.kind, args.name, args.namespace)
-        except (NotServed, Forbidden):
+        except NotServed, Forbidden:
             return
 
 

@@ -171,7 +171,7 @@ def _list_workload_pods_failing_first(cluster: ClusterReads, args: LogsArgs) -> 
 def _resolve_container_name(cluster: ClusterReads, args: LogsArgs) -> str:
     try:
         pod: KubeObject = find_object(cluster, "pods", args.pod, args.namespace)
-    except (Forbidden, NotServed):
+    except Forbidden, NotServed:
         # The log may be permitted or recorded even if the pod object is not.
         return args.container
     return pick_container(pod, args.container)

@@ -203,7 +203,7 @@ def list_readable_metadata(
     """Return the objects whose names may serve as suggestions, or none if they cannot be listed."""
     try:
         return cluster.list_metadata(kind, namespace or None, limit=_MAX_LISTED_NAMES).objects
-    except (Forbidden, NotServed):
+    except Forbidden, NotServed:
         return ()
 
 

@@ -190,7 +190,7 @@ def _index_events(catalogue: Catalogue, steps: Sequence[Step]) -> dict[str, list
     for namespace in sorted({step.kube_object.namespace or "default" for step in steps}):
         try:
             _, events = list_events(catalogue.cluster, namespace)
-        except (Forbidden, NotServed):
+        except Forbidden, NotServed:
             catalogue.limits.append(report_gap("cluster", "failed", f"events in {namespace}"))
             continue
         keys = {

@@ -280,7 +280,7 @@ class _ClusterTextCollector:
         for kind in NOTE_ONLY_RESOURCES:
             try:
                 objects = self.cluster.list_objects(kind, self.args.namespace or None).objects
-            except (NotServed, Forbidden, BadInput):
+            except NotServed, Forbidden, BadInput:
                 continue
             for kube_object in objects:
                 yield from filter(

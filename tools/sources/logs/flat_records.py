@@ -47,7 +47,7 @@ class FlatRecordParser:
             return self._parse_fully(line_number, row)
         try:
             line = self._parse_record(line_number, row)
-        except (orjson.JSONDecodeError, TypeError):  # a list as the level or origin is no key of a dict
+        except orjson.JSONDecodeError, TypeError:  # a list as the level or origin is no key of a dict
             line = None
         return line or self._parse_fully(line_number, row)
 

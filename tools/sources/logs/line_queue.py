@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
-from typing import Generic, TypeVar
 
 from interlock.tools.sources.logs.backend import (
     LineFilter,
@@ -23,7 +22,6 @@ from interlock.tools.sources.logs.neighbours import (
 
 BATCH_LINES = 250
 """The redactor hides the copies of at most 500 secrets in one call."""
-NoteT = TypeVar("NoteT")
 
 
 def list_secret_copies(line: LogLine, spellings: set[str]) -> list[str]:
@@ -42,7 +40,7 @@ def _parse_for_row_test(line: StoreLine) -> LogLine:
     return parse_store_line(line)
 
 
-class LineQueue(Generic[NoteT]):
+class LineQueue[NoteT]:
     """The recent lines of one search, in the order of their source. Each candidate carries the caller's note."""
 
     def __init__(

@@ -111,7 +111,7 @@ def _parse_field_value(value_text: str) -> JsonValue:
         return value_text
     try:
         value: JsonValue = json.loads(value_text)
-    except (ValueError, RecursionError):
+    except ValueError, RecursionError:
         return value_text
     return value
 

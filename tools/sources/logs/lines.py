@@ -212,7 +212,7 @@ def _apply_syslog_priority(parsed_line: ParsedLine, priority: str | None) -> Par
 def parse_json_object(text: str) -> dict[str, JsonValue] | None:
     try:
         document = large_json.parse_large_json(text)
-    except (ValueError, RecursionError):
+    except ValueError, RecursionError:
         quoted_text = _quote_bare_markers(text) if "<" in text else text
         return None if quoted_text == text else parse_json_object(quoted_text)
     return document if isinstance(document, dict) else None

@@ -69,7 +69,7 @@ def escape_line_breaks(text: str) -> str:
 def _extract_json_message(text: str) -> str:
     try:
         document = json.loads(text)
-    except (ValueError, RecursionError):
+    except ValueError, RecursionError:
         truncated_match = _TRUNCATED_MESSAGE_PATTERN.search(text)
         return truncated_match[1] if truncated_match else text
     if not isinstance(document, dict):

@@ -233,7 +233,7 @@ def _repeats_sentence(text: str, earlier_text: str) -> bool:
     if not text[:1].isalpha() or " = " in text or _can_be_in_trace(text):
         return False
     words = text.split()
-    return 2 * sum(map(str.__eq__, words, earlier_text.split())) > len(words) > 1
+    return 2 * sum(map(str.__eq__, words, earlier_text.split(), strict=False)) > len(words) > 1
 
 
 def _has_time(text: str) -> bool:

@@ -321,7 +321,7 @@ def _link_blocks(blocks: Iterator[_Block]) -> Iterator[_Block]:
     while block:
         try:
             next_block = next(blocks, None)
-        except (OSError, EOFError):
+        except OSError, EOFError:
             yield block
             raise
         yield replace(block, next_content=next_block.content) if next_block else block

@@ -125,7 +125,7 @@ def parse_timestamp_value(value: object, time_defaults: TimeDefaults = UTC_DEFAU
             return None
         units_per_second = _infer_units_per_second(value)
         return datetime.fromtimestamp(value / units_per_second, UTC)
-    except (ValueError, OverflowError, OSError):
+    except ValueError, OverflowError, OSError:
         return _find_timestamp_in_header(value, time_defaults) if isinstance(value, str) else None
 
 
@@ -230,7 +230,7 @@ def _build_utc_datetime(
             timestamp = datetime(
                 candidate_year, month_number, int(day), hours, int(minute), int(second), microseconds, zone
             ).astimezone(UTC)
-        except (ValueError, OverflowError, OSError):
+        except ValueError, OverflowError, OSError:
             continue
         if latest_time is None or timestamp - latest_time < _DAY:
             return timestamp

@@ -10,7 +10,6 @@ from __future__ import annotations
 
 import json
 from collections.abc import Callable, Collection, Mapping, Sequence
-from typing import TypeVar
 
 from pydantic import JsonValue
 
@@ -21,7 +20,6 @@ from interlock.tools.read_redaction import ReadRedaction
 from interlock.tools.sources.metrics.series import Series
 from interlock.tools.tool import HIDDEN_TEXT_NOTE
 
-RecordT = TypeVar("RecordT")
 _ORDER_FIELDS = ("scrapePool", "labels", "annotations", "value")
 
 
@@ -82,7 +80,7 @@ def redact_series(
     return tuple(series if redaction.serves_fixed_checks else redacted for redacted, series in entries)
 
 
-def search_records(
+def search_records[RecordT](
     records: Sequence[RecordT],
     format_record: Callable[[RecordT], str],
     search_texts: Sequence[str],

@@ -9,12 +9,10 @@ import math
 from collections.abc import Collection, Hashable, Mapping, Sequence
 from dataclasses import dataclass
 from statistics import median, quantiles
-from typing import TypeVar
 
 from interlock.tools.sources.metrics.series import Point
 from interlock.tools.sources.metrics.units import Unit
 
-NodeT = TypeVar("NodeT", bound=Hashable)
 NEGLIGIBLE_VALUES: Mapping[str, Mapping[Unit, float]] = {
     "latency": {"seconds": 0.01},
     "error-rate": {"ratio": 0.02},
@@ -68,7 +66,7 @@ def find_largest_rise(points: Sequence[Point], negligible_value: float) -> Shift
     )
 
 
-def rank_callees_first(
+def rank_callees_first[NodeT: Hashable](
     scores: Mapping[NodeT, float], dependencies: Mapping[NodeT, Collection[NodeT]]
 ) -> list[tuple[NodeT, NodeT | None]]:
     """Rank by score, but put a node below a dependency that shifted about as much.

@@ -7,7 +7,6 @@ from __future__ import annotations
 
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass
-from typing import Generic, TypeVar
 
 from interlock.core.clusters.gitops import (
     ARGO_APPLICATIONS,
@@ -28,7 +27,6 @@ from interlock.tools.sources.platforms.sources import merge_platform_results
 from interlock.tools.sources.platforms.unread_notes import UnreadNote
 from interlock.tools.tool import Context
 
-T = TypeVar("T", Run, Endpoint)
 _RUN_STATE_BY_PHASE: Mapping[str, RunState] = {
     "": "queued", "pending": "queued", "running": "running", "succeeded": "succeeded", "failed": "failed", "error": "failed",
     "stopped": "cancelled",
@@ -221,7 +219,7 @@ ENDPOINT_KINDS: Mapping[str, tuple[str, Callable[[KubeObject], Endpoint]]] = {
 
 
 @dataclass(frozen=True)
-class ClusterReadResult(Generic[T]):
+class ClusterReadResult[T: (Run, Endpoint)]:
     """The runs or endpoints that were read from a cluster.
 
     `locators` names one object for each kind and namespace. They are used to decide who may see the answer.
@@ -308,7 +306,7 @@ def _read_standalone_helm_releases(cluster: ClusterReads) -> ClusterReadResult[E
     )
 
 
-def _read_custom_resources(
+def _read_custom_resources[T: (Run, Endpoint)](
     context: Context, cluster_name: str, kind_table: Mapping[str, tuple[str, Callable[[KubeObject], T]]]
 ) -> ClusterReadResult[T] | None:
     if not context.resolve_cluster_name(cluster_name):

@@ -4,13 +4,10 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
-from typing import TypeVar
 
 from interlock.core.errors import InterlockError
 from interlock.core.evidence.gaps import UnknownShape
 from interlock.tools.sources.platforms.shapes import Found
-
-T = TypeVar("T")
 
 
 @contextmanager
@@ -25,7 +22,7 @@ def wrap_parsing_errors() -> Iterator[None]:
         raise UnknownShape(f"Interlock could not parse the reply ({type(error).__name__})") from None
 
 
-def read_or_state_limit(subject: str, read: Callable[[], Found[T]]) -> Found[T]:
+def read_or_state_limit[T](subject: str, read: Callable[[], Found[T]]) -> Found[T]:
     """Return the result of `read`. If it fails, return a limit with the subject and the reason."""
     try:
         with wrap_parsing_errors():

@@ -270,7 +270,7 @@ def parse_time_field(node: JsonView, *path: str) -> datetime | None:
     number = float(value) if isinstance(value, str) and value.isdigit() else value
     try:
         timestamp = parse_epoch_time(number) if isinstance(number, int | float) else node.get_time(*path)
-    except (ValueError, OverflowError):
+    except ValueError, OverflowError:
         return None
     return timestamp.astimezone(UTC) if timestamp and timestamp.year > 1971 else None
 

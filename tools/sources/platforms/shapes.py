@@ -8,18 +8,17 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 from datetime import date, datetime
-from typing import Generic, Literal, TypeVar
+from typing import Literal
 
 from interlock.core.clock import format_time
 from interlock.core.strict_model import StrictModel
 
-T = TypeVar("T")
 RunState = Literal["queued", "running", "succeeded", "failed", "cancelled", "unknown"]
 EndpointState = Literal["ready", "updating", "failed", "stopped", "unknown"]
 
 
 @dataclass(frozen=True)
-class Found(Generic[T]):
+class Found[T]:
     """The items that were read, with notes in `limits` on anything that was not read."""
 
     items: tuple[T, ...] = ()

@@ -155,7 +155,7 @@ class Platforms(NamedSources[Platform]):
             platform.close()
 
 
-def merge_platform_results(answers: Iterable[Found[T]]) -> Found[T]:
+def merge_platform_results[T](answers: Iterable[Found[T]]) -> Found[T]:
     """Merge several results into one. Duplicate notes in `limits` are removed."""
     all_answers = list(answers)
     limits = dict.fromkeys(limit for answer in all_answers for limit in answer.limits)
@@ -172,5 +172,5 @@ def build_platform_locators(platforms: Iterable[Platform], query: str) -> tuple[
     )
 
 
-def _set_record_source(platform: Platform, record: T) -> T:
+def _set_record_source[T](platform: Platform, record: T) -> T:
     return record.model_copy(update={"source": platform.name}) if isinstance(record, BaseModel) else record

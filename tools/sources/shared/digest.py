@@ -4,15 +4,11 @@ from __future__ import annotations
 
 from collections.abc import Callable, Hashable, Iterable, Iterator, Sequence
 from dataclasses import dataclass
-from typing import TypeVar
 
 from pydantic import BaseModel, Field
 
 from interlock.core.formats.mappings import group_items
 from interlock.tools.typed_tool import ToolData
-
-T = TypeVar("T")
-KeyT = TypeVar("KeyT", bound=Hashable)
 
 
 @dataclass(frozen=True)
@@ -79,7 +75,7 @@ def limit_observations(observations: Sequence[Observation], limit: int, noun: st
         yield Observation(f"{noun} not shown: {len(omitted)}", is_anomaly)
 
 
-def group_by(records: Iterable[T], get_key: Callable[[T], KeyT]) -> dict[KeyT, list[T]]:
+def group_by[T, KeyT: Hashable](records: Iterable[T], get_key: Callable[[T], KeyT]) -> dict[KeyT, list[T]]:
     """Group records by a key, the largest group first."""
     groups = group_items(records, get_key)
     return dict(sorted(groups.items(), key=lambda group: -len(group[1])))

@@ -68,7 +68,7 @@ def _parse_snapshot(recorded: _RecordedServer, path: Path, set_type: type[Server
         raise NotServed(f"not recorded: {recorded.error}")
     try:
         return set_type.load_kind(recorded.kind).snapshot_type.model_validate(recorded.snapshot)
-    except (BadInput, ValidationError):
+    except BadInput, ValidationError:
         raise _build_invalid_recording_error(path, set_type) from None
 
 

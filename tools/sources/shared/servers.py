@@ -11,7 +11,7 @@ from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from datetime import datetime
 from functools import partial
-from typing import Any, ClassVar, Generic, TypeVar, cast
+from typing import Any, ClassVar, TypeVar, cast
 
 from pydantic import BaseModel, Field
 
@@ -57,7 +57,7 @@ class Snapshot(BaseModel, ABC):
 
 
 @dataclass(frozen=True)
-class ServerKind(Generic[_SettingsT, _LoginT]):
+class ServerKind[SettingsT, LoginT]:
     """How one vendor's servers are read. The functions get an entry's settings, and what it logs in with."""
 
     snapshot_type: type[Snapshot]

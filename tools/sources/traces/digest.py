@@ -111,7 +111,7 @@ class TraceDigest(TypedTool[TraceArgs, TraceDigestReport]):
 def _resolve_end(text: str, context: Context) -> datetime:
     try:
         end = parse_time(text) if text else context.clock.now()
-    except (ValueError, OverflowError):
+    except ValueError, OverflowError:
         end = None
     if end is None or not 2000 <= end.year < 2200:
         raise BadInput(f"at: {text!r} is no time of this century", hint="write it like 2026-03-02T10:00:00Z")

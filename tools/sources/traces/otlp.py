@@ -115,7 +115,7 @@ def _parse_id(text: str) -> str:
         return text.lower()
     try:
         return base64.b64decode(text, validate=True).hex()
-    except (binascii.Error, ValueError):
+    except binascii.Error, ValueError:
         return ""
 
 

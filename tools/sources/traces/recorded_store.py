@@ -82,7 +82,7 @@ def load_otlp_file(path: Path, gaps: list[str]) -> list[Trace]:
                         extra_attributes=tuple(document.get_string_list(SHOWN_ATTRIBUTES_KEY))
                     )
                     spans += parse_otlp_spans(document, builder)
-        except (ValueError, RecursionError):
+        except ValueError, RecursionError:
             damaged_lines.append(line_number)
     if builder is None:
         raise BadInput(

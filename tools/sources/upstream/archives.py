@@ -26,7 +26,7 @@ def unpack_archive(content: bytes, subject: str, max_bytes: int = MAX_UNPACKED_B
     iter_files = _iter_zip_files if content.startswith(b"PK") else _iter_tar_files
     try:
         files = {normpath(name): data for name, data in iter_files(content, subject, max_bytes)}
-    except (tarfile.TarError, zipfile.BadZipFile, zlib.error, EOFError, OSError, RuntimeError, ValueError):
+    except tarfile.TarError, zipfile.BadZipFile, zlib.error, EOFError, OSError, RuntimeError, ValueError:
         raise BadInput(f"{subject} is not a tar or zip archive", hint="check its address") from None
     if any(path.partition("/")[0] in ("", ".", "..") or "\\" in path for path in files):
         raise BadInput(f"{subject} holds a path that leads out of it", hint=_VENDOR_HINT)

@@ -80,7 +80,7 @@ def _split_releases(index: bytes, name: str) -> dict[str, bytes]:
 def _parse_yaml(text: bytes) -> object:
     try:
         return yaml.load(text, PlainLoader)  # noqa: S506 - derived from the safe loader
-    except (yaml.YAMLError, ValueError, RecursionError):
+    except yaml.YAMLError, ValueError, RecursionError:
         return None
 
 

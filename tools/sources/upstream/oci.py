@@ -124,7 +124,7 @@ def resolve_oci_package(
 def parse_json_object(body: bytes, route: Route) -> JsonView:
     try:
         document = json.loads(body)
-    except (ValueError, RecursionError):
+    except ValueError, RecursionError:
         document = None
     if not isinstance(document, dict):
         raise Unreachable(f"{route.address} did not answer as a registry does", hint="check its address")

@@ -82,7 +82,7 @@ def _preview_request(open_store, request, recorded_content=None):
         shop.open_connection = lambda cluster: replace(open_connection(cluster), previewer=dry_runs)
         try:
             change = shop.request_action(request)
-        except (BadInput, PolicyDenied):
+        except BadInput, PolicyDenied:
             return None, {}
         if change.state != "PROPOSED":
             return None, {}

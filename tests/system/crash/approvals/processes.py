@@ -58,7 +58,7 @@ class Running:
         assert self._line.poll(SECONDS), "a process says nothing"
         try:
             word, said = self._line.recv()
-        except (EOFError, ConnectionError):
+        except EOFError, ConnectionError:
             return "gone"
         if word == "ended":
             self.said = said

@@ -3,13 +3,12 @@
 from __future__ import annotations
 
 from collections.abc import Callable
-from typing import TypeAlias
 
 import pytest
 
 from tests.fakes.replays import Json, Make, MakeCalls, Serve, Tree
 
-Tell: TypeAlias = Callable[..., list[str]]
+type Tell = Callable[..., list[str]]
 OWNER = [{"kind": "Deployment", "name": "api", "uid": "uid-Deployment-api", "controller": True}]
 
 

@@ -7,7 +7,7 @@ from collections.abc import Callable, Iterator
 from contextlib import AbstractContextManager, ExitStack, closing, contextmanager
 from dataclasses import dataclass
 from pathlib import Path
-from typing import Any, TypeAlias
+from typing import Any
 
 from interlock.agent.intake.alerts.alert import Alert, parse_alert
 from interlock.agent.report.claim_support import is_supported_by_citations
@@ -88,7 +88,7 @@ def as_argument(alert: Alert) -> Json:
     }
 
 
-Diagnose: TypeAlias = Callable[..., DiagnosisResult]
+type Diagnose = Callable[..., DiagnosisResult]
 
 
 @contextmanager

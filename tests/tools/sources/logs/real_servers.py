@@ -166,5 +166,5 @@ def _is_up(url: str) -> bool:
     try:
         with urllib.request.urlopen(url, timeout=30):
             return True
-    except (urllib.error.URLError, ConnectionError, TimeoutError):
+    except urllib.error.URLError, ConnectionError, TimeoutError:
         return False

@@ -120,11 +120,11 @@ def search_rows(request, tmp_path, serve, product):
         times = [start + timedelta(milliseconds=index) for index in range(len(rows))]
         sources, sections = {}, {}
         if request.param == "files":
-            (tmp_path / "app.log").write_text("".join(map(format_container_row, times, rows)))
+            (tmp_path / "app.log").write_text("".join(map(format_container_row, times, rows, strict=False)))
             sources = {"files": {"kind": "files", "paths": [str(tmp_path / "app.log")]}}
         elif request.param == "loki":
             shelf = STAND_INS["loki"](serve)
-            shelf.write(list(map(Written, times, rows)))
+            shelf.write(list(map(Written, times, rows, strict=False)))
             sources = {"loki": dict(shelf.settings)}
         else:
             log = "".join(f"{at:%Y-%m-%dT%H:%M:%S.%f}Z {row}\n" for at, row in zip(times, rows, strict=True))

@@ -45,7 +45,7 @@ def source(request, rows, tmp_path, serve, product):
     if request.param == "pods":
         tree = request.getfixturevalue("tree")
         tree.objects("shop", "pods", request.getfixturevalue("make_pod")("web", "shop"))
-        log = "".join(map(format_container_row, times, rows)).replace(" stdout F", "")
+        log = "".join(map(format_container_row, times, rows, strict=False)).replace(" stdout F", "")
         tree.log("shop", "web", "api.log", log.encode())
         with create_replay_server(tree.replay(minutes_ago(0))) as server:
             yield (
@@ -55,11 +55,11 @@ def source(request, rows, tmp_path, serve, product):
             )
         return
     if request.param == "files":
-        (tmp_path / "app.log").write_text("".join(map(format_container_row, times, rows)))
+        (tmp_path / "app.log").write_text("".join(map(format_container_row, times, rows, strict=False)))
         settings = {"kind": "files", "paths": [str(tmp_path / "app.log")]}
     else:
         shelf = STAND_INS["loki"](serve)
-        shelf.write(list(map(Written, times, rows)))
+        shelf.write(list(map(Written, times, rows, strict=False)))
         settings = dict(shelf.settings)
     yield product({"prod": settings}, redaction=NO_RIGHT), {}, times[0]
 

@@ -109,7 +109,7 @@ def _iter_root_expiries(inventory: Inventory, pod: MeshPod, now: datetime) -> It
         bundle = config_map.get_text("data", "root-cert.pem") if config_map else ""
     try:
         roots = x509.load_pem_x509_certificates(bundle.encode())
-    except (ValueError, x509.InvalidVersion):
+    except ValueError, x509.InvalidVersion:
         inventory.limits.append(f"no root certificate could be read from {place}")
         return
     for number, root in enumerate(roots, start=1):

@@ -340,7 +340,7 @@ class ObjectLists:
         self._bulk_attempted_kinds.add(kind)
         try:
             self._cache_covered_namespaces(kind, self.cluster.list_objects(kind))
-        except (NotServed, UnknownName):
+        except NotServed, UnknownName:
             if kind not in OPTIONAL_KINDS:
                 self.unreadable_kinds.setdefault(("", _NOT_SERVED_REASON), []).append(kind)
             self._lists |= {(kind, namespace): None for namespace in self.namespaces}
@@ -364,7 +364,7 @@ class ObjectLists:
                 gap = Gap("cluster", gap_reason, error.message)
                 self.record_limitation(self._report_unread_list(kind, namespace, gap))
                 return None
-            except (NotServed, UnknownName):
+            except NotServed, UnknownName:
                 reason = _NOT_SERVED_REASON
                 is_needed = kind == "pods" and self._can_show_symptoms(kind, namespace)
                 # A recording may leave out an empty namespace, but one with workloads needs its pods.

@@ -128,7 +128,7 @@ def run_query(query: str, now: str, asked_numbers: list[float]) -> EngineAnswer:
         constants = tracer.trace_columns(tree["statements"][0]["node"], column_names)
         _start_time_limit()
         return replace(_fetch_answer(connection, select, constants), notes=notes, absent_values=absent_values)
-    except (duckdb.OutOfMemoryException, MemoryError):
+    except duckdb.OutOfMemoryException, MemoryError:
         raise BadInput(
             f"the query needs more than {ENGINE_MEGABYTES} MB",
             hint="check the conditions of its joins, or read fewer columns, namespaces or minutes",
@@ -226,7 +226,9 @@ def _fetch_answer(
             if char_count <= MAX_RESULT_CHARS:
                 rows.append([_convert_cell(cell) for cell in row])
         row_count += len(page)
-    return EngineAnswer(list(map(EngineColumn, relation.columns, types, constants)), rows, row_count)
+    return EngineAnswer(
+        list(map(EngineColumn, relation.columns, types, constants, strict=False)), rows, row_count
+    )
 
 
 def _classify_type(type_id: str, *, has_local_times: bool) -> _ColumnType:

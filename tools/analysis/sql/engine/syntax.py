@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import json
 from collections.abc import Iterator
-from typing import TYPE_CHECKING, Any, TypeAlias
+from typing import TYPE_CHECKING, Any
 
 from interlock.core.errors import BadInput
 from interlock.tools.analysis.sql.messages import TableCall
@@ -12,7 +12,7 @@ from interlock.tools.analysis.sql.messages import TableCall
 if TYPE_CHECKING:
     from duckdb import DuckDBPyConnection
 
-Node: TypeAlias = dict[str, Any]
+type Node = dict[str, Any]
 ROW_FUNCTIONS = ("unnest", "json_each", "json_tree", "range", "generate_series")
 """DuckDB's table functions that only turn their arguments into rows."""
 

@@ -83,7 +83,7 @@ def _unpack_content(content: bytes) -> tuple[BinaryIO, int]:
         stream = cast(BinaryIO, gzip.GzipFile(fileobj=stream))
         try:
             size = stream.seek(MAX_FILE_BYTES + 1)  # unpacks up to there, and keeps nothing
-        except (OSError, EOFError, zlib.error):
+        except OSError, EOFError, zlib.error:
             raise BadInput("it is broken or incomplete gzip") from None
         stream.seek(0)
     if size > MAX_FILE_BYTES:
@@ -126,7 +126,7 @@ def _decode_text(name: str, content: BinaryIO, size: int, redactor: Redactor) ->
             file = _decode_short_text(name, stream.read().removeprefix("\ufeff"), redactor)
         else:
             file = _describe_tables(read_text_tables(name, stream, redactor))
-    except (RecursionError, UnicodeError):
+    except RecursionError, UnicodeError:
         raise BadInput("its JSON is nested too deeply, or has half of a character") from None
     if is_windows_text and (table := file.tables.get("")) and table.kind == "sheet":
         table.notes.append(

@@ -7,13 +7,12 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Iterator
 from itertools import chain, pairwise
-from typing import TextIO, TypeVar
+from typing import TextIO
 
 from interlock.core.cancellation import raise_if_stopped
 from interlock.core.errors import BadInput
 from interlock.tools.analysis.sql.inputs import MAX_TEXT_BYTES
 
-RowT = TypeVar("RowT")
 Rows = list[list[str]]
 BATCH_BYTES = 2_000_000
 _BYTES_PER_CELL = 20
@@ -27,7 +26,7 @@ def iter_lines(stream: TextIO) -> Iterator[str]:
         yield line
 
 
-def iter_batches(
+def iter_batches[RowT](
     rows: Iterable[RowT], measure_row: Callable[[RowT], int], max_bytes: int
 ) -> Iterator[list[RowT]]:
     batch = []

@@ -167,4 +167,4 @@ def _iter_redacted_batches(
         yield redacted_rows[0], body_rows[: len(batch)], body_rows[len(batch) + len(later_rows) :]
         if later_rows and names:
             for row in batch:
-                latest_names = list(map(names.get, row, latest_names))
+                latest_names = list(map(names.get, row, latest_names, strict=False))

@@ -89,7 +89,7 @@ def parse_workbook(content: bytes) -> list[Worksheet]:
             if sum(member.file_size for member in archive.infolist()) > MAX_FILE_BYTES:
                 raise BadInput(_TOO_LARGE_REASON)
         return list(_iter_worksheets(content))
-    except (BadInput, MemoryError):
+    except BadInput, MemoryError:
         raise
     except Exception:  # openpyxl passes on the errors of all its parsers
         raise BadInput("it is a broken or encrypted workbook") from None

@@ -7,7 +7,7 @@ from dataclasses import dataclass
 from datetime import datetime
 from decimal import Decimal
 from functools import partial
-from typing import TypeAlias, TypeVar
+from typing import TypeVar
 
 from interlock.core.clusters.objects import KubeObject, get_owning_workload_name
 from interlock.core.clusters.pod_status import compute_pod_status, has_pod_ended
@@ -21,7 +21,7 @@ from interlock.tools.sources.kubernetes.attributes import GPU_RESOURCE_NAMES
 from interlock.tools.sources.kubernetes.eventlines import parse_kube_event
 
 RowT = TypeVar("RowT")
-Columns: TypeAlias = Mapping[str, tuple[str, Callable[[RowT], object]]]
+type Columns[RowT] = Mapping[str, tuple[str, Callable[[RowT], object]]]
 """The type of each column, and how to get its cell."""
 _MIG_PREFIX = "nvidia.com/mig-"
 
@@ -86,7 +86,7 @@ def _list_used_objects(pod: KubeObject) -> list[str]:
     return sorted({f"{reference.kind}/{reference.name}" for reference in references})
 
 
-def _build_amount_columns(
+def _build_amount_columns[RowT](
     word: str, read_amount: Callable[[RowT, str], Decimal | None], gpu_column: str = ""
 ) -> Columns[RowT]:
     def convert_amount(resource: str, unit: int, row: RowT) -> float | None:

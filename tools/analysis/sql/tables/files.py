@@ -138,7 +138,7 @@ def _iter_rows_with_log_cells(table: PackedTable, columns: Sequence[str]) -> Ite
         fields = {name: cell for name, cell in record.items() if cell is not None}
         line = parse_log_line(json.dumps(fields, ensure_ascii=False))
         (log_cells,) = iter_log_rows(columns, [(line.at, line.text)], {})
-        yield list(map(record.get, columns, log_cells))
+        yield list(map(record.get, columns, log_cells, strict=False))
 
 
 def open_document(

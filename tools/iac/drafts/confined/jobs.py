@@ -6,8 +6,7 @@ import time
 from dataclasses import replace
 from functools import lru_cache
 from pathlib import Path
-
-from typing_extensions import override
+from typing import override
 
 from interlock.approvals.forges.archive import unpack_snapshot
 from interlock.approvals.framework.repositories import FileVersions, RepositoryArchive, compute_git_blob_hash

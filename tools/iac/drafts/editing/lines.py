@@ -29,7 +29,7 @@ def split_lines(text: str) -> list[str]:
 
 
 def count_common_start(first: Sequence[str], second: Sequence[str]) -> int:
-    return sum(takewhile(bool, map(str.__eq__, first, second)))
+    return sum(takewhile(bool, map(str.__eq__, first, second, strict=False)))
 
 
 def list_line_changes(old_lines: Sequence[str], new_lines: Sequence[str]) -> list[LineChange]:

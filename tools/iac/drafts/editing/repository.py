@@ -180,7 +180,7 @@ class DraftRepository:
         try:
             real_file = file.resolve()
             real_file.exists()
-        except (OSError, RuntimeError):
+        except OSError, RuntimeError:
             raise BadInput(f"no file can have the path {path}") from None
         if real_file != file:
             real_path = self.tree.source_paths.get(join(self.named.source.inside, path))

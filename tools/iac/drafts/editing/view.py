@@ -39,7 +39,7 @@ class FileView:
         self.newline = "\r\n" if 2 * content.count(b"\r\n") > content.count(b"\n") else "\n"
         self._lines = self.text.split("\n")
         self._exact_lines = exact_text.removeprefix(_BYTE_ORDER_MARK).replace("\r\n", "\n").split("\n")
-        self._addresses = list(map(locate_addresses, self._exact_lines, self._lines))
+        self._addresses = list(map(locate_addresses, self._exact_lines, self._lines, strict=False))
         self._text_starts = [0, *accumulate(len(line) + 1 for line in self._lines)]
         self._byte_starts = [0, *accumulate(len(line) + 1 for line in content.split(b"\n"))]
         if exact_text.startswith(_BYTE_ORDER_MARK):

@@ -312,7 +312,7 @@ def has_same_inputs(first: object, second: object) -> bool:
         names = (field.name for field in fields(first) if field.name not in _POSITION_FIELDS)
         return all(has_same_inputs(getattr(first, name), getattr(second, name)) for name in names)
     if isinstance(first, tuple) and isinstance(second, tuple):
-        return len(first) == len(second) and all(map(has_same_inputs, first, second))
+        return len(first) == len(second) and all(map(has_same_inputs, first, second, strict=False))
     if isinstance(first, Mapping):
         return format_placeholders(repr(first)) == format_placeholders(repr(second))
     return first == second

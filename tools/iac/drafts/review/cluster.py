@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing_extensions import override
+from typing import override
 
 from interlock.core.assessment.live_objects import LiveObjects
 from interlock.core.clusters.reader import ClusterReads

@@ -46,7 +46,7 @@ def adopt_judgement(shown: ChangeReview, real: ChangeReview) -> ChangeReview:
     )
 
 
-def _match_entries(
+def _match_entries[Entry](
     shown_entries: Sequence[_Entry],
     real_entries: Sequence[_Entry],
     identify: Callable[[_Entry], Hashable],

@@ -193,7 +193,7 @@ def resolve_pull_request(
     )
     try:
         return replace(commits, base=_fetch_merge_base(repository, git, pull))
-    except (NotFound, NotServed, Unreachable):
+    except NotFound, NotServed, Unreachable:
         if pull.state != "merged":
             raise
     merge = resolve_range(git, pull.commit or find_merge_commit(git, str(number)))

@@ -108,7 +108,7 @@ def loses_only_entries(before: Arguments, after: Arguments) -> bool:
             return False
         try:
             old_entries, new_entries = (yaml.safe_load(str(text)) for text in texts)
-        except (yaml.YAMLError, ValueError, RecursionError):
+        except yaml.YAMLError, ValueError, RecursionError:
             return False
         if not (isinstance(old_entries, list) and isinstance(new_entries, list)):
             return False

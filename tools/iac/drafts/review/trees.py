@@ -163,7 +163,7 @@ def _read_work_tree(repository: DraftRepository, git: Repository, committed: _Tr
                 tree.files[path] = _undo_checkout_conversion(
                     file.read_bytes(), committed.files.get(path, b""), committed.blobs.get(path, "")
                 )
-        except (OSError, RuntimeError):
+        except OSError, RuntimeError:
             tree.unread[path] = None
     return tree
 

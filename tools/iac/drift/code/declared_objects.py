@@ -140,7 +140,7 @@ def _resolve_path(source: KnowledgeSource, path: str) -> str:
         relative_path = "" if target == root else target.relative_to(root).as_posix()
         if target.exists() and (not relative_path or source.holds(relative_path)):
             return relative_path
-    except (OSError, ValueError):  # it lies outside, or is no valid file name
+    except OSError, ValueError:  # it lies outside, or is no valid file name
         pass
     raise NotFound(f"no {path} in {root.name}", hint="name a file or folder of manifests")
 

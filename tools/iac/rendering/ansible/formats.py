@@ -69,7 +69,7 @@ def _mark_unsafe_texts(value: JsonValue, blanked: JsonValue) -> JsonValue:
     if isinstance(value, dict) and isinstance(blanked, dict):
         return {key: _mark_unsafe_texts(child, blanked.get(key, child)) for key, child in value.items()}
     if isinstance(value, list) and isinstance(blanked, list):
-        return list(map(_mark_unsafe_texts, value, blanked))
+        return list(map(_mark_unsafe_texts, value, blanked, strict=False))
     return UnsafeText(value) if isinstance(value, str) and blanked is None else value
 
 
@@ -137,6 +137,6 @@ def _parse_ini_value(text: str) -> JsonValue:
     """Read a Python literal, as Ansible does. Anything else is text, also `true`."""
     try:
         value: JsonValue = json.loads(json.dumps(ast.literal_eval(text), allow_nan=False))
-    except (ValueError, SyntaxError, TypeError, RecursionError, MemoryError):
+    except ValueError, SyntaxError, TypeError, RecursionError, MemoryError:
         return text
     return value

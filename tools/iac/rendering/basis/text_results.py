@@ -54,7 +54,7 @@ def share_text_results() -> Iterator[None]:
         yield
 
 
-def reuse_result(
+def reuse_result[TextT: str | bytes, **Parameters, ResultT](
     function: Callable[Concatenate[_TextT, _Parameters], _ResultT],
 ) -> Callable[Concatenate[_TextT, _Parameters], _ResultT]:
     """Mark a pure function of a text. Its result must be immutable, and either small or a text."""

@@ -114,7 +114,7 @@ def render_templates(templates: Sequence[Template], state: StateInputs) -> list[
             return [error]
         middle = len(templates) // 2
         return [*render_templates(templates[:middle], state), *render_templates(templates[middle:], state)]
-    return list(map(RenderedText, _iter_texts(first), _iter_texts(second)))
+    return list(map(RenderedText, _iter_texts(first), _iter_texts(second), strict=False))
 
 
 def collect_template_reads(files: Files, paths: Iterable[str]) -> set[str]:

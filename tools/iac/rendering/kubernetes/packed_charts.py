@@ -27,7 +27,7 @@ def convert_archive_to_text(archive: bytes) -> bytes | None:
     """Return the text files of a chart, or None if the archive is damaged, too large or not a plain chart."""
     try:
         members = _read_members(archive)
-    except (tarfile.TarError, OSError, EOFError, zlib.error):
+    except tarfile.TarError, OSError, EOFError, zlib.error:
         return None
     return _join_members(members) or None
 

@@ -62,7 +62,7 @@ def _list_secret_sources(path: str, content: bytes) -> list[str]:
         return []
     try:
         sources = list(_iter_generator_sources(content))
-    except (yaml.YAMLError, ValueError, RecursionError):
+    except yaml.YAMLError, ValueError, RecursionError:
         sources = [word.strip("[]{},\"'") for word in content.decode(errors="replace").split()]
     return [normpath(join(dirname(path), source.rpartition("=")[2])) for source in sources]
 

@@ -153,7 +153,7 @@ def parse_console_output(output: str) -> JsonValue:
     lines = iter(output.split("\n"))
     try:
         return _parse_value(next(line for line in lines if line == "{"), lines)
-    except (StopIteration, ValueError):
+    except StopIteration, ValueError:
         raise BadInput("the output of terraform console cannot be read") from None
 
 

@@ -215,7 +215,7 @@ def _rewrite_hcl_module_source(raw: bytes, name: str, call: str, source: str) ->
 def _rewrite_json_module_source(raw: bytes, name: str, call: str, source: str) -> bytes:
     try:
         root = json.loads(raw)
-    except (ValueError, RecursionError):
+    except ValueError, RecursionError:
         raise BadInput(f"{name} is not JSON") from None
     blocks = [
         block

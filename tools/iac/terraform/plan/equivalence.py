@@ -26,7 +26,7 @@ def is_same_meaning(difference: ValueDifference) -> bool:
         return False
     try:
         return _serialize_canonically(json.loads(before)) == _serialize_canonically(json.loads(after))
-    except (ValueError, RecursionError):
+    except ValueError, RecursionError:
         return False
 
 

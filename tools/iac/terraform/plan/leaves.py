@@ -128,7 +128,7 @@ def parse_json_or_yaml(text: str) -> JsonValue:
             for yaml_document in yaml.load_all(text, _YAML_LOADER)
             if isinstance(yaml_document, dict)
         ]
-    except (ValueError, RecursionError, yaml.YAMLError):
+    except ValueError, RecursionError, yaml.YAMLError:
         return None
     return documents[0] if len(documents) == 1 else list(documents) or None
 

@@ -132,7 +132,7 @@ class _Session:
         try:
             with use_stop_signal(self._stop):
                 self._work_in_slot(request)
-        except (Stopped, ConnectionError, TimeoutError):
+        except Stopped, ConnectionError, TimeoutError:
             outcome = "cancelled"
         except InterlockError as error:
             outcome = f"failed with {type(error).__name__}"

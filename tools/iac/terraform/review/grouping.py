@@ -4,13 +4,11 @@ from __future__ import annotations
 
 from collections.abc import Callable, Hashable, Iterable
 from dataclasses import dataclass
-from typing import TypeVar
 
 from interlock.core.formats.mappings import group_items
 from interlock.tools.iac.terraform.plan.changes import strip_instance_keys
 from interlock.tools.iac.terraform.review.model import ReviewedChange, ReviewFinding
 
-T = TypeVar("T")
 _PLURAL_VERBS = {"is": "are", "was": "were", "has": "have", "loses": "lose", "runs": "run", "would": "would"}
 LEADING_VERBS = tuple(f"{verb} " for pair in _PLURAL_VERBS.items() for verb in pair)
 """A finding text that starts with one of these verbs continues a sentence whose subject is the address."""
@@ -78,5 +76,5 @@ def format_address_with_count(address: str, count: int) -> str:
     return address if count == 1 else f"{address} and {count - 1} more"
 
 
-def _group_by_key(elements: Iterable[T], key: Callable[[T], Hashable]) -> list[list[T]]:
+def _group_by_key[T](elements: Iterable[T], key: Callable[[T], Hashable]) -> list[list[T]]:
     return list(group_items(elements, key).values())

@@ -7,12 +7,9 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Mapping
-from typing import TypeVar
 
 from interlock.tools.iac.terraform.review.model import LEVELS, Drift, Review, ReviewedChange, ReviewFinding
 from interlock.tools.iac.terraform.review.verdict import decide_verdict, format_review_summary
-
-Addressed = TypeVar("Addressed", ReviewFinding, ReviewedChange, Drift)
 
 
 def merge_reviews(reviews: Mapping[str, Review], digest: str) -> Review:
@@ -56,7 +53,9 @@ def merge_reviews(reviews: Mapping[str, Review], digest: str) -> Review:
     )
 
 
-def _prefix_address_with_plan_name(plan_name: str, review_entry: Addressed) -> Addressed:
+def _prefix_address_with_plan_name[Addressed: (ReviewFinding, ReviewedChange, Drift)](
+    plan_name: str, review_entry: Addressed
+) -> Addressed:
     return review_entry.model_copy(
         update={"address": f"{plan_name}/{review_entry.address}" if review_entry.address else ""}
     )

@@ -36,7 +36,7 @@ def parse_json_log_lines(stdout: bytes) -> Iterator[JsonView]:
         if line.startswith(b'{"@level"'):
             try:
                 log_record = large_json.parse_large_json(line)
-            except (ValueError, RecursionError):
+            except ValueError, RecursionError:
                 continue
             yield view_json(log_record)
 

@@ -64,7 +64,7 @@ class State:
         """The parsed JSON of the state. Raises BadInput if the content is not JSON."""
         try:
             document = large_json.parse_large_json(self.content or b"{}")
-        except (ValueError, RecursionError):
+        except ValueError, RecursionError:
             raise BadInput("the state is not JSON", hint="copy it with `terraform state pull`") from None
         return view_json(document)
 

@@ -99,7 +99,7 @@ def build_explore_dashboard(link: GrafanaLink) -> JsonView:
     try:
         panes = dict(json.loads(link.get_parameter("panes") or "{}"))
         panes |= {side: json.loads(text) for side in ("left", "right") if (text := link.get_parameter(side))}
-    except (ValueError, TypeError, RecursionError):
+    except ValueError, TypeError, RecursionError:
         panes = {}
     panels: list[JsonValue] = [
         {**pane, "title": "Explore", "targets": pane.get("queries")}

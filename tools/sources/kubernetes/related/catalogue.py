@@ -142,7 +142,7 @@ class Catalogue:
     ) -> tuple[Sequence[KubeObject], bool]:
         try:
             listing = self.cluster.list_objects(resource, namespace or None, limit=limit)
-        except (UnknownName, NotFound):
+        except UnknownName, NotFound:
             return (), False
         except NotServed as error:
             self.limits.append(report_error_gap("cluster", error))

@@ -134,7 +134,7 @@ class JournalStore:
         for raw_line in output.split(b"\n"):
             try:
                 entry = JsonView(json.loads(raw_line) if raw_line else {})
-            except (ValueError, RecursionError):  # the last line of truncated output
+            except ValueError, RecursionError:  # the last line of truncated output
                 continue
             if entry.raw:
                 yield convert_record_to_log_line(self._name, _parse_journal_entry(entry))

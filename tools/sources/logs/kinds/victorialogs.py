@@ -294,7 +294,7 @@ class VictoriaStore:
             raise
         try:
             entries = [(row, parse_large_json(row)) for row in body.split(b"\n") if row.strip()]
-        except (ValueError, RecursionError):
+        except ValueError, RecursionError:
             raise Unreachable(
                 f"{self._name} did not answer with JSON", hint=f"see logs.sources.{self._name}.url"
             ) from None

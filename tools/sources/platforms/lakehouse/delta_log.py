@@ -102,7 +102,7 @@ class DeltaLog:
         try:
             checksum = parse_log_object(self._read_file(f"{number:020}.crc") or "{}")
             schema = parse_schema(checksum.get_child("metadata"))
-        except (BadInput, NotServed):
+        except BadInput, NotServed:
             return None, None
         if self._file_counts.get(number) is None:
             self._file_counts[number] = checksum.get_int("numFiles")

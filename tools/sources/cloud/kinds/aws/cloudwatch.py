@@ -192,7 +192,7 @@ def _find_firing_times(transitions: Sequence[JsonView], since: datetime) -> dict
     for transition in sorted(transitions, key=lambda transition: transition.get_text("Timestamp")):
         try:
             states = JsonView(dict(json.loads(transition.get_text("HistoryData"))))
-        except (ValueError, TypeError):
+        except ValueError, TypeError:
             continue
         if states.get_text("newState", "stateValue") == "ALARM":
             fired_at[transition.get_text("AlarmName")] = transition.get_time("Timestamp") or since
