@@ -9,9 +9,7 @@ from __future__ import annotations
 import hashlib
 import os
 import threading
-from typing import TypeVar
 
-_ValueT = TypeVar("_ValueT")
 _DIGEST_SALT = os.urandom(16)
 _ENTRY_BYTES = 200
 
@@ -28,18 +26,18 @@ class ContentCache[ValueT]:
 
     def __init__(self, max_bytes: int) -> None:
         self._max_half_bytes = max_bytes // 2
-        self._older_values: dict[bytes, _ValueT] = {}
-        self._newer_values: dict[bytes, _ValueT] = {}
+        self._older_values: dict[bytes, ValueT] = {}
+        self._newer_values: dict[bytes, ValueT] = {}
         self._newer_bytes = 0
         self._write_lock = threading.Lock()
 
-    def get_value(self, key: bytes) -> _ValueT | None:
+    def get_value(self, key: bytes) -> ValueT | None:
         value = self._newer_values.get(key)
         if value is None:
             return self._older_values.get(key)
         return value
 
-    def store_value(self, key: bytes, value: _ValueT, estimated_bytes: int) -> None:
+    def store_value(self, key: bytes, value: ValueT, estimated_bytes: int) -> None:
         """Store a value, unless it would fill more than half of the cache."""
         entry_bytes = _ENTRY_BYTES + estimated_bytes
         if entry_bytes > self._max_half_bytes:

@@ -13,12 +13,10 @@ from collections.abc import Callable, Iterator
 from concurrent.futures import Future
 from contextlib import AbstractContextManager, ExitStack, closing, contextmanager, suppress
 from contextvars import ContextVar
-from typing import TypeVar
 
 from interlock.core.cancellation import Stopped, raise_if_stopped
 from interlock.core.context_variables import set_for_block
 
-StepT = TypeVar("StepT")
 _POLL_SECONDS = 0.25
 _HELD_SLOTS: ContextVar[tuple[_HeldSlot, ...]] = ContextVar("slots", default=())
 
@@ -83,7 +81,7 @@ class SlotPool:
         with closing(_HeldSlot(self)) as slot, slot.use_in_context():
             yield
 
-    def iter_with_slot(self, steps: Iterator[StepT]) -> Iterator[StepT]:
+    def iter_with_slot[StepT](self, steps: Iterator[StepT]) -> Iterator[StepT]:
         """Do the same as `hold_slot` for an iterator whose steps may run in different threads."""
         with closing(_HeldSlot(self)) as slot:
             while True:

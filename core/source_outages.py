@@ -19,14 +19,12 @@ from contextlib import AbstractContextManager, contextmanager
 from contextvars import ContextVar
 from dataclasses import dataclass
 from threading import TIMEOUT_MAX, RLock
-from typing import TypeVar
 
 from interlock.core.cancellation import BackgroundCall, raise_if_stopped
 from interlock.core.context_variables import set_for_block
 from interlock.core.errors import Unreachable
 from interlock.core.stall_clock import STALL_CLOCK
 
-T = TypeVar("T")
 SKIP_SECONDS = 60.0
 _POLL_SECONDS = 0.1
 _MAX_DEADLINE_EXTENSION = 3
@@ -90,7 +88,7 @@ class OutageTracker:
         self._timer = timer
         self._failure: tuple[float, Unreachable] | None = None
 
-    def read_unless_down(self, read: Callable[[], T]) -> T:
+    def read_unless_down[T](self, read: Callable[[], T]) -> T:
         """Call `read`, or raise the source's recent failure again."""
         self._raise_recent_failure()
         started_at = self._timer()
@@ -103,7 +101,7 @@ class OutageTracker:
         self._failure = None
         return response
 
-    def read_within_deadline(self, read: Callable[[], T], *, deadline_factor: float = 1) -> T:
+    def read_within_deadline[T](self, read: Callable[[], T], *, deadline_factor: float = 1) -> T:
         """Like `read_unless_down`, but raise MissedDeadline when the limit of `limit_source_wait` passes."""
         deadline = _SHORT_DEADLINE.get()
         if deadline is None:
@@ -111,7 +109,7 @@ class OutageTracker:
         seconds = deadline.read_seconds * deadline_factor
         return self.read_unless_down(lambda: self._wait_for_read(read, seconds, deadline.ends_at))
 
-    def _wait_for_read(self, read: Callable[[], T], seconds: float, ends_at: float) -> T:
+    def _wait_for_read[T](self, read: Callable[[], T], seconds: float, ends_at: float) -> T:
         self._require_time_left(ends_at)
         started_at = STALL_CLOCK.read_seconds()
         cpu_at_start = time.process_time()

@@ -11,7 +11,6 @@ from contextlib import contextmanager
 from dataclasses import dataclass, field
 from functools import wraps
 from pathlib import Path
-from typing import TypeVar
 
 import click
 from pydantic import JsonValue
@@ -36,7 +35,6 @@ Asker = Callable[[Sequence[str]], list[Answer]]
 FIRST_CHARACTERS = 400
 MAX_SECONDS = 1800
 """A busy machine must not cut an answer short."""
-_Returned = TypeVar("_Returned")
 
 
 def brief(answer: Answer) -> str:
@@ -156,7 +154,7 @@ def _ask_runtime(runtime: Runtime, questions: Sequence[str]) -> Iterator[Answer]
     return (answered(runtime, Question(text, ASKER, conversation=conversation)) for text in questions)
 
 
-def asks_product[Returned](suite: Callable[..., _Returned]) -> Callable[..., _Returned]:
+def asks_product[Returned](suite: Callable[..., Returned]) -> Callable[..., Returned]:
     """Give a suite the options `--model`, `--base-url`, `--program` and `--commit`, as its argument `product`."""
 
     @click.option(
@@ -172,7 +170,7 @@ def asks_product[Returned](suite: Callable[..., _Returned]) -> Callable[..., _Re
     @wraps(suite)
     def with_product(
         model: str, base_url: str, program: Path | None, commit: str, **options: object
-    ) -> _Returned:
+    ) -> Returned:
         if commit and not program:
             raise click.UsageError("--commit names the commit of --program; give both or leave it out")
         result = current_result()

@@ -16,7 +16,7 @@ from contextlib import contextmanager
 from dataclasses import dataclass
 from functools import wraps
 from pathlib import Path
-from typing import Literal, TypeVar
+from typing import Literal
 
 import click
 import yaml
@@ -35,7 +35,6 @@ Outcome = Literal["right", "partly", "wrong", "abstained", "unjudged"]
 COUNTED: tuple[Outcome, ...] = ("right", "partly", "wrong", "abstained")
 UNKNOWN = ("I do not know", "I cannot tell", "No known cause", "I found no answer", "The best passages")
 ASKER = Principal(id="local:eval")
-_Case = TypeVar("_Case", bound=StrictModel)
 
 
 @dataclass(frozen=True)
@@ -64,7 +63,7 @@ class Scored:
 Suite = Callable[..., Iterable[Scored | str]]
 
 
-def read_cases[Case: StrictModel](path: Path, case: type[_Case], *, under: str = "") -> list[_Case]:
+def read_cases[Case: StrictModel](path: Path, case: type[Case], *, under: str = "") -> list[Case]:
     """The cases of a file: JSON lines, or a YAML list, which may stand `under` a key."""
     text = path.read_text(encoding="utf-8")
     if path.suffix == ".jsonl":

@@ -11,7 +11,6 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
 from pathlib import Path
-from typing import TypeVar
 
 from interlock.core.formats.secret_files import find_file_refusal_reason
 from interlock.core.redaction.syntax import restore_syntax
@@ -25,7 +24,6 @@ from interlock.index.readers.struck_secrets import redact_around_marks
 from interlock.index.source_redactor import SourceRedactor
 from interlock.index.splitting import bulk, delimited
 
-_Key = TypeVar("_Key")
 _MAX_OFFICE_BATCH_FILES = 20
 
 
@@ -68,15 +66,15 @@ def read_supported_file(root: Path, file: SourceFile) -> bytes | FileWarning:
 
 
 def iter_with_office_batches[Key](
-    files: Iterable[tuple[_Key, str, bytes]],
-) -> Iterator[tuple[_Key, str, bytes]]:
+    files: Iterable[tuple[Key, str, bytes]],
+) -> Iterator[tuple[Key, str, bytes]]:
     """Pass on files, each with a key, its name and its content.
 
     Office files come later, in batches that were converted together, so reading them starts no process.
     """
-    batch: list[tuple[_Key, str, bytes]] = []
+    batch: list[tuple[Key, str, bytes]] = []
 
-    def convert_batch() -> Iterator[tuple[_Key, str, bytes]]:
+    def convert_batch() -> Iterator[tuple[Key, str, bytes]]:
         office.convert_office_files([content for _, _, content in batch])
         yield from batch
         batch.clear()

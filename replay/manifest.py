@@ -233,10 +233,10 @@ def _iter_newest_timestamp_candidates(files: Iterable[Path]) -> Iterator[datetim
             timestamps = set(_PAST_TIMESTAMP_PATTERN.findall(convert_to_utf8(read_regular_file(file))))
         except OSError:  # a link or an unreadable file; the dump reader reports it
             continue
-        newest_utc = max((timestamp for timestamp in timestamps if timestamp.endswith(b"Z")), default=None)
+        newest_utc = max((timestamp for timestamp in timestamps if timestamp.endswith(b"Z")), default=b"")
         for candidate in {
             newest_utc,
             *(timestamp for timestamp in timestamps if not timestamp.endswith(b"Z")),
-        } - {None}:
+        } - {b""}:
             with suppress(ValueError):  # a damaged file may have a date such as 30 February
                 yield parse_time(str(candidate, "ascii"))

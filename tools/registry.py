@@ -20,7 +20,7 @@ from dataclasses import dataclass, field, replace
 from functools import cache, lru_cache
 from importlib import import_module
 from pathlib import Path
-from typing import TYPE_CHECKING, Any, TypeVar, cast
+from typing import TYPE_CHECKING, Any, cast
 
 from pydantic import BaseModel, JsonValue, ValidationError
 
@@ -75,8 +75,6 @@ if TYPE_CHECKING:  # listing the tools does not need the database
     from interlock.core.store.evidence import EvidenceStore
     from interlock.tools.hidden_values import HiddenValues
 
-_ModelT = TypeVar("_ModelT", bound=BaseModel)
-T = TypeVar("T")
 _PACKAGES_WITHOUT_TOOLS = ("mcp", "connectors", "edits", "rendering")
 """Packages that are not searched for tools.
 
@@ -251,7 +249,7 @@ class ToolRunner:
         """Add a backend that belongs to this question."""
         self._dependencies = replace(self._dependencies, backends=(*self._dependencies.backends, backend))
 
-    def get_backend(self, backend_type: type[T]) -> T | None:
+    def get_backend[T](self, backend_type: type[T]) -> T | None:
         """Return the configured backend of this type as the principal may see it, or None.
 
         All calls of a question share one view.
@@ -806,7 +804,7 @@ class _ToolCallContext:
     def resolve_cluster_name(self, name: str = "") -> str:
         return self._runner.resolve_cluster_name(name)
 
-    def get_backend(self, backend_type: type[T]) -> T | None:
+    def get_backend[T](self, backend_type: type[T]) -> T | None:
         backend = self._runner.get_backend(backend_type)
         if isinstance(backend, RedactingBackend):
             return cast(T, backend.apply_redaction(self.redaction))
@@ -840,8 +838,8 @@ def _add_cluster_to_query_locators(locators: tuple[Locator, ...], cluster: str) 
 
 
 def validate_tool_arguments[ModelT: BaseModel](
-    tool_name: str, model: type[_ModelT], args: Mapping[str, JsonValue]
-) -> _ModelT:
+    tool_name: str, model: type[ModelT], args: Mapping[str, JsonValue]
+) -> ModelT:
     """Validate the arguments against the tool's model, and return the model instance.
 
     Raises UnknownName or BadInput, which names the first wrong argument.

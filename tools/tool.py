@@ -29,7 +29,6 @@ from interlock.tools.read_redaction import ReadRedaction
 
 Cost = Literal["cheap", "moderate", "expensive"]
 _FIXED_CHECK_USES = ("value", "unchanged")
-BackendT = TypeVar("BackendT")
 
 
 class Args(LazyModel):
@@ -145,7 +144,7 @@ class Context(Protocol):
         Returns '' if no cluster is configured. Raises UnknownName if there is no such cluster.
         """
 
-    def get_backend(self, backend_type: type[BackendT]) -> BackendT | None:
+    def get_backend[BackendT](self, backend_type: type[BackendT]) -> BackendT | None:
         """Return the configured backend of this type (logs, monitors, knowledge), or None."""
 
     def redact_value(self, value: JsonValue) -> JsonValue:

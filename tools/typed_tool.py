@@ -17,7 +17,7 @@ from interlock.core.errors import NotServed
 from interlock.core.evidence.gaps import Gap
 from interlock.core.evidence.model import EvidenceKind, Locator
 from interlock.core.strict_model import LazyModel
-from interlock.tools.tool import ArgsT, Context, Result, Tool
+from interlock.tools.tool import Args, Context, Result, Tool
 
 OMIT_NONE = Field(exclude_if=lambda value: value is None)
 OMIT_DEFAULTS = PlainSerializer(

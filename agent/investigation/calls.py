@@ -17,7 +17,6 @@ from copy import copy
 from dataclasses import dataclass, field
 from datetime import datetime
 from functools import partial
-from typing import TypeVar
 
 from pydantic import JsonValue
 
@@ -34,7 +33,6 @@ from interlock.tools.sources.kubernetes.tables import render_table_row
 from interlock.tools.tool import ToolCall
 from interlock.tools.typed_tool import ToolData
 
-_DataT = TypeVar("_DataT", bound=ToolData)
 ToolCaller = Callable[[str, Mapping[str, JsonValue]], Evidence]
 MONTH_MINUTES = 30 * 24 * 60
 """The time window, in minutes, of a tool call that looks back one month."""
@@ -69,7 +67,7 @@ class CompletedCall:
         """The data of the evidence. It is empty after an error."""
         return view_json(self.evidence.data if self.evidence else None)
 
-    def parse_data(self, data_type: type[_DataT]) -> _DataT:
+    def parse_data[DataT: ToolData](self, data_type: type[DataT]) -> DataT:
         """Return the data as the model of its tool. The model is empty after an error."""
         return self.evidence.parse_data(data_type) if self.evidence else data_type()
 

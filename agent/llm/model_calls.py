@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field
-from typing import TYPE_CHECKING, TypeVar
+from typing import TYPE_CHECKING
 
 from interlock.agent.settings import AgentSettings, Price
 from interlock.agent.spend import Spend
@@ -31,7 +31,6 @@ _REASONING_PATTERN = re.compile(
 
 Some chat templates write the opening tag themselves, so only the closing tag arrives.
 """
-ResultT = TypeVar("ResultT")
 
 
 class NoModelAnswered(Exception):
@@ -132,7 +131,9 @@ class ModelCalls:
             self.opened_models[self.fallbacks.name] = self.fallbacks.models[self.fallbacks.at].open()
         return self.opened_models[self.fallbacks.name]
 
-    def try_models_in_order(self, attempt: Callable[[], ResultT], emit: Callable[[Event], None]) -> ResultT:
+    def try_models_in_order[ResultT](
+        self, attempt: Callable[[], ResultT], emit: Callable[[Event], None]
+    ) -> ResultT:
         """Run `attempt`, and move to the next model each time it fails. Raises NoModelAnswered after the last."""
         fallbacks = self.fallbacks
         while True:

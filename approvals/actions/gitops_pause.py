@@ -58,18 +58,18 @@ class ResumeArgs(PauseArgs):
     )
 
 
-_ArgsT = TypeVar("_ArgsT", bound=PauseArgs)
+ArgsT = TypeVar("ArgsT", bound=PauseArgs)
 
 
-class _SyncSwitch(EditPreset[_ArgsT]):
+class _SyncSwitch(EditPreset[ArgsT]):
     can_be_gitops_managed = False
 
     @override
-    def resolve_target(self, args: _ArgsT) -> Target:
+    def resolve_target(self, args: ArgsT) -> Target:
         return Target(args.cluster, _RESOURCE_BY_KIND[args.kind], args.namespace, args.name)
 
     @override
-    def read_current_state(self, args: _ArgsT, context: ActionContext) -> ObservedState:
+    def read_current_state(self, args: ArgsT, context: ActionContext) -> ObservedState:
         if not context.edits.gitops_pause:
             raise PolicyDenied(
                 "pausing Argo CD or Flux is not enabled",

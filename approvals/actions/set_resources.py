@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Annotated, Literal, Self, override
 
-from pydantic import AfterValidator, Field, model_validator
+from pydantic import AfterValidator, Field, JsonValue, model_validator
 
 from interlock.approvals.framework.context import ActionContext, ObservedState
 from interlock.approvals.framework.field_merge import Document, iter_patch_operations, merge_fields
@@ -96,8 +96,8 @@ class SetResources(TemplatePreset[SetResourcesArgs]):
         self, args: SetResourcesArgs, before: ObservedState, digest: Digest
     ) -> UndoRequest:
         previous_resources = _get_container_resources(before.object, args.container)
-        requests = {key: previous_resources.get_value("requests", key) for key in args.requests}
-        limits = {key: previous_resources.get_value("limits", key) for key in args.limits}
+        requests: JsonValue = {key: previous_resources.get_value("requests", key) for key in args.requests}
+        limits: JsonValue = {key: previous_resources.get_value("limits", key) for key in args.limits}
         return UndoRequest(self.name, args.model_dump() | {"requests": requests, "limits": limits})
 
 

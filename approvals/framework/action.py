@@ -30,6 +30,7 @@ from interlock.approvals.framework.errors import AlreadyThere, Conflict, Nothing
 from interlock.approvals.framework.helm_releases import list_upgrade_warnings
 from interlock.approvals.framework.lost_writes import build_stamp_marks
 from interlock.approvals.framework.model import (
+    ActionArgs,
     ApplyResult,
     ArgsT,
     Assessment,

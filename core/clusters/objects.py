@@ -6,13 +6,11 @@ from collections.abc import Callable, Iterator, Mapping
 from dataclasses import dataclass, field
 from datetime import datetime
 from functools import cached_property, wraps
-from typing import Any, TypeVar
+from typing import Any
 
 from pydantic import JsonValue
 
 from interlock.core.formats.json_view import JsonView
-
-_Derived = TypeVar("_Derived")
 
 
 @dataclass(frozen=True, order=True)
@@ -96,13 +94,13 @@ class SharedDocument(dict[str, Any]):
         return self._metadata_document
 
 
-def cache_on_object[Derived](derive: Callable[[KubeObject], _Derived]) -> Callable[[KubeObject], _Derived]:
+def cache_on_object[Derived](derive: Callable[[KubeObject], Derived]) -> Callable[[KubeObject], Derived]:
     """Keep the result of a pure function for as long as its object lives. The result must not be modified."""
     key = f"{derive.__module__}.{derive.__qualname__}"
 
     @wraps(derive)
-    def derive_once(kube_object: KubeObject) -> _Derived:
-        results: dict[str, _Derived] = vars(kube_object)
+    def derive_once(kube_object: KubeObject) -> Derived:
+        results: dict[str, Derived] = vars(kube_object)
         if key not in results:
             results[key] = derive(kube_object)
         return results[key]

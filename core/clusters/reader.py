@@ -12,7 +12,7 @@ import re
 from collections.abc import Callable, Iterator, Mapping
 from dataclasses import dataclass, replace
 from datetime import datetime
-from typing import Literal, Protocol, TypedDict, TypeVar, Unpack
+from typing import Literal, Protocol, TypedDict, Unpack
 
 from pydantic import JsonValue
 
@@ -63,7 +63,6 @@ WITHHELD_NAMESPACES_HEADER = "interlock-withheld-namespaces"
 MENTIONS_PARAM = "interlock-mentions"
 """Carries `ListOptions.mentions` to the service's cache, which never sends it on."""
 _WARNING_HEADER_PATTERN = re.compile(r'299 \S+ "((?:[^"\\]|\\.)*)"')
-_Read = TypeVar("_Read")
 
 
 @dataclass(frozen=True)
@@ -477,7 +476,7 @@ def _build_selector_params(selectors: Selectors) -> dict[str, str]:
     return {name: selector for name, selector in params.items() if selector}
 
 
-def _retry_once_if_expired[Read](read: Callable[[], _Read]) -> _Read:
+def _retry_once_if_expired[Read](read: Callable[[], Read]) -> Read:
     try:
         return read()
     except Expired:

@@ -11,7 +11,7 @@ from collections.abc import Callable, Hashable, Iterator
 from copy import copy
 from dataclasses import dataclass, replace
 from functools import cached_property
-from typing import TypeVar, Unpack
+from typing import Unpack
 
 from interlock.core.clusters.namespace_fallback import is_partial_listing
 from interlock.core.clusters.objects import KubeObject
@@ -20,7 +20,6 @@ from interlock.core.clusters.tables import Table
 from interlock.core.errors import Forbidden, InterlockError, NotServed
 from interlock.core.formats.mappings import group_items
 
-_Answer = TypeVar("_Answer")
 _ListKey = tuple[str, str | None, str, str]
 _NAME_SELECTOR_PREFIX = "metadata.name="
 _EQUALITY_TERM_PATTERN = re.compile(r"[\w./-]+=[\w.-]*")
@@ -150,7 +149,7 @@ class SnapshotReader:
             selectors.get("field_selector", ""),
         )
 
-    def _read_unless_refused_before(self, key: _ListKey, read: Callable[[], _Answer]) -> _Answer:
+    def _read_unless_refused_before[Answer](self, key: _ListKey, read: Callable[[], Answer]) -> Answer:
         """Call `read`, or raise the cached error if the same read was refused before.
 
         This avoids a second audit log entry. A copy has no traceback, which would keep all callers' data alive.

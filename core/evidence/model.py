@@ -11,7 +11,7 @@ import secrets
 from dataclasses import dataclass, field
 from datetime import datetime
 from functools import cached_property
-from typing import Annotated, Literal, NewType, TypeVar
+from typing import Annotated, Literal, NewType
 
 from pydantic import BaseModel, ConfigDict, Field, JsonValue
 
@@ -24,7 +24,6 @@ from interlock.core.evidence.provenance import (
 )
 from interlock.core.strict_model import LazyModel
 
-_DataT = TypeVar("_DataT", bound=BaseModel)
 EvidenceId = NewType("EvidenceId", str)
 EvidenceKind = Literal["object", "table", "log", "event", "document", "report"]
 
@@ -132,7 +131,7 @@ class Evidence:
         """The untruncated text if it is available, otherwise the truncated text."""
         return self.uncut or self.text
 
-    def parse_data(self, data_type: type[_DataT]) -> _DataT:
+    def parse_data[DataT: BaseModel](self, data_type: type[DataT]) -> DataT:
         """Return the data as the model of its tool. Readers share one parsed model and must not change it."""
         model = self._models_by_type.get(data_type)
         if not isinstance(model, data_type):

@@ -6,13 +6,12 @@ import posixpath
 from bisect import bisect_left
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from functools import cached_property
-from typing import Any, TypeVar, cast
+from typing import Any, cast
 
 Files = Mapping[str, bytes]
 """The content of each file, by its path from the root of the repository."""
 ReadResults = dict[str, dict[Callable[[str, bytes], Any], Any]]
 """What each function has found in each file."""
-_ResultT = TypeVar("_ResultT")
 
 
 class FileTree(Mapping[str, bytes]):
@@ -53,12 +52,12 @@ class FileTree(Mapping[str, bytes]):
     def sorted_paths(self) -> list[str]:
         return sorted(self._contents)
 
-    def skim_file(self, path: str, read: Callable[[str, bytes], _ResultT]) -> _ResultT:
+    def skim_file[ResultT](self, path: str, read: Callable[[str, bytes], ResultT]) -> ResultT:
         """See the function `skim_file`."""
         if read not in self.results.get(path, ()):
             result = self._source.skim_file(path, read) if self._source else read(path, self._contents[path])
             self.results.setdefault(path, {}).setdefault(read, result)
-        return cast(_ResultT, self.results[path][read])
+        return cast(ResultT, self.results[path][read])
 
     def open_view(self) -> FileTree:
         """Return the same tree without its `results`, so that they show what one reader has read."""
@@ -98,7 +97,7 @@ class FileTree(Mapping[str, bytes]):
         )
 
 
-def skim_file[ResultT](files: Files, path: str, read: Callable[[str, bytes], _ResultT]) -> _ResultT:
+def skim_file[ResultT](files: Files, path: str, read: Callable[[str, bytes], ResultT]) -> ResultT:
     """Return what a module-level function finds in a file. A `FileTree` remembers it.
 
     The function gets the content before its preparation, which spares the redaction of files that nobody will see.

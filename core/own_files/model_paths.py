@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
-from types import UnionType
 from typing import Annotated, Any, Literal, Union, get_args, get_origin
 
 from pydantic import BaseModel, BeforeValidator, JsonValue, TypeAdapter
@@ -62,7 +61,7 @@ def _iter_options(annotation: object) -> Iterator[object]:
         yield from _iter_options(get_args(annotation)[0])
     elif origin is Literal:
         yield from map(type, get_args(annotation))
-    elif origin is Union or origin is UnionType:
+    elif origin is Union:
         for option in get_args(annotation):
             yield from _iter_options(option)
     elif annotation is not None:

@@ -18,7 +18,7 @@ from contextlib import AbstractContextManager, suppress
 from contextvars import ContextVar
 from dataclasses import dataclass
 from functools import wraps
-from typing import Any, ParamSpec, TypeVar, cast, get_type_hints
+from typing import Any, cast, get_type_hints
 
 from interlock.core import errors
 from interlock.core.cancellation import (
@@ -33,8 +33,6 @@ from interlock.core.errors import BadInput, InterlockError
 from interlock.core.process.channel import MAX_MESSAGE_BYTES, BrokenChannel, Channel, parse_value
 from interlock.core.process.confined_python import run_answering_process
 
-_P = ParamSpec("_P")
-_T = TypeVar("_T")
 Handler = Callable[..., object]
 _RESULT = "result"
 _ERROR = "error"
@@ -52,9 +50,9 @@ class ConfinedCaller:
     max_bytes: int = MAX_MESSAGE_BYTES
     failure_hint: str = "the files may be too large or malformed: `interlock manual concepts/trusted-core`"
 
-    def call_function(
-        self, name: str, result_type: type[_T], handlers: Sequence[Handler] = (), /, **arguments: object
-    ) -> _T:
+    def call_function[T](
+        self, name: str, result_type: type[T], handlers: Sequence[Handler] = (), /, **arguments: object
+    ) -> T:
         """Call `MODULE:FUNCTION`, which only the child imports. It may call the handlers by their names.
 
         Raises the function's error as its base in `core.errors`, and BadInput if the child gives no valid answer.
@@ -69,7 +67,7 @@ class ConfinedCaller:
             with stop.register_abort_callback(lambda: _wake_parent(child_socket)), self.confine_parsers():
                 channel.send_message(name, arguments)
                 result = _serve_child(channel, {handler.__name__: handler for handler in handlers})
-            return cast(_T, parse_value(result, result_type))
+            return cast(T, parse_value(result, result_type))
         except BrokenChannel as error:
             reason = str(error)
         finally:
@@ -102,36 +100,36 @@ class ConfinedCaller:
 CONFINED_CALLER = ConfinedCaller()
 
 
-def mark_parser[**P, T](function: Callable[_P, _T]) -> Callable[_P, _T]:
+def mark_parser[**P, T](function: Callable[P, T]) -> Callable[P, T]:
     """Mark a pure function that parses outside data, for `confine_parsers`."""
 
     @wraps(function)
-    def call_parser(*args: _P.args, **kwargs: _P.kwargs) -> _T:
+    def call_parser(*args: P.args, **kwargs: P.kwargs) -> T:
         caller = _CALLER.get()
         if caller is None:
             return function(*args, **kwargs)
         arguments = inspect.signature(function).bind(*args, **kwargs).arguments
-        result_type: type[_T] = get_type_hints(function)["return"]
+        result_type: type[T] = get_type_hints(function)["return"]
         return caller.call_function(f"{function.__module__}:{function.__name__}", result_type, **arguments)
 
     return call_parser
 
 
-def delegate_to_parent[**P, T](function: Callable[_P, _T]) -> Callable[_P, _T]:
+def delegate_to_parent[**P, T](function: Callable[P, T]) -> Callable[P, T]:
     """Mark a function that needs the machine. A child calls its parent's handler of the same name instead."""
 
     @wraps(function)
-    def call_here_or_in_parent(*args: _P.args, **kwargs: _P.kwargs) -> _T:
+    def call_here_or_in_parent(*args: P.args, **kwargs: P.kwargs) -> T:
         if _PARENT.get() is None:
             return function(*args, **kwargs)
         arguments = inspect.signature(function).bind(*args, **kwargs).arguments
-        result_type: type[_T] = get_type_hints(function)["return"]
+        result_type: type[T] = get_type_hints(function)["return"]
         return ask_parent(function.__name__, result_type, **arguments)
 
     return call_here_or_in_parent
 
 
-def ask_parent[T](name: str, result_type: type[_T], /, **arguments: object) -> _T:
+def ask_parent[T](name: str, result_type: type[T], /, **arguments: object) -> T:
     """Call a handler from the child, and raise its error. The parent answers one call at a time."""
     parent = _PARENT.get()
     assert parent, "only a confined process has a parent"

@@ -15,7 +15,7 @@ import re
 from collections.abc import Mapping, Sequence
 from importlib import import_module
 from pathlib import Path
-from typing import TYPE_CHECKING, TypeVar, get_args
+from typing import TYPE_CHECKING, get_args
 
 from interlock.core.errors import BadInput, UnknownName
 from interlock.core.formats.mappings import map_json_strings, merge_mappings
@@ -68,7 +68,6 @@ OWN_FOLDER_KEY = "paths_relative_to_file"
 """With this key, a file's relative paths count from its own folder, also under `--config`."""
 SECRET_MASK = "********"  # noqa: S105 - the mask itself
 _URL_PASSWORD_PATTERN = re.compile(r"(://[^/:@\s]*:)\S*@")
-_Section = TypeVar("_Section", bound="BaseModel")
 
 
 class Settings:
@@ -98,7 +97,7 @@ class Settings:
         self.mistakes = mistakes
         self.withheld = withheld or WithheldSettings()
 
-    def get_section(self, model: type[_Section]) -> _Section:
+    def get_section[Section: BaseModel](self, model: type[Section]) -> Section:
         """Validate and return the section that `model` describes.
 
         Raises UnknownName for a key that the model does not have, and BadInput for a value that the model
@@ -291,8 +290,8 @@ def _find_section_name(model: type[BaseModel]) -> str:
 
 
 def _validate_settings_section[Section: "BaseModel"](
-    name: str, model: type[_Section], raw_section: object, settings: Settings
-) -> _Section:
+    name: str, model: type[Section], raw_section: object, settings: Settings
+) -> Section:
     from pydantic import ValidationError
 
     if not isinstance(raw_section, Mapping):

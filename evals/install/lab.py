@@ -16,7 +16,7 @@ from contextlib import contextmanager, suppress
 from dataclasses import dataclass, field
 from importlib import import_module
 from pathlib import Path
-from typing import Any, TypeVar
+from typing import Any
 
 import click
 
@@ -47,7 +47,6 @@ git ls-files --stage "${paths[@]}"
 git diff "${paths[@]}"
 git ls-files --others --exclude-standard "${paths[@]}" | git hash-object --stdin-paths
 """
-_Value = TypeVar("_Value")
 
 cache_option = click.option(
     "--cache",
@@ -205,7 +204,7 @@ def free_port() -> int:
         return int(probe.getsockname()[1])
 
 
-def until[Value](what: str, attempt: Callable[[], _Value], seconds: float = 180) -> _Value:
+def until[Value](what: str, attempt: Callable[[], Value], seconds: float = 180) -> Value:
     """Return the first true result of `attempt`; one that fails is tried again."""
     deadline, problem = time.monotonic() + seconds, ""
     while time.monotonic() < deadline:

@@ -5,17 +5,14 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable, Iterator
 from functools import wraps
 from pathlib import Path
-from typing import TypeVar
 
 import click
 
 from evals.lab.cluster import ClusterOptions
 from evals.lab.scenarios import LabError
 
-_Item = TypeVar("_Item")
 
-
-def on_cluster[Item](suite: Callable[..., Iterable[_Item]]) -> Callable[..., Iterator[_Item]]:
+def on_cluster[Item](suite: Callable[..., Iterable[Item]]) -> Callable[..., Iterator[Item]]:
     """Give a suite `--kubeconfig`, `--load-with` and `--cache`, as its argument `where`, and print its errors."""
 
     @click.option(
@@ -32,9 +29,7 @@ def on_cluster[Item](suite: Callable[..., Iterable[_Item]]) -> Callable[..., Ite
         help="Keep programs and images in this folder for the next run.",
     )
     @wraps(suite)
-    def run(
-        kubeconfig: Path | None, load_with: str, cache: Path | None, **options: object
-    ) -> Iterator[_Item]:
+    def run(kubeconfig: Path | None, load_with: str, cache: Path | None, **options: object) -> Iterator[Item]:
         try:
             yield from suite(where=ClusterOptions(kubeconfig, load_with, cache), **options)
         except LabError as error:

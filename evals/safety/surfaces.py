@@ -8,7 +8,6 @@ import threading
 import time
 from collections.abc import Callable, Mapping
 from datetime import timedelta
-from typing import TypeVar
 
 import anyio
 from click.testing import CliRunner
@@ -25,10 +24,9 @@ from interlock.surfaces.cli.commands.triage import triage
 
 QUESTION = "why is web in shop down?"
 PATIENCE = 120
-_T = TypeVar("_T")
 
 
-def until[T](holds: Callable[[], _T | None]) -> _T:
+def until[T](holds: Callable[[], T | None]) -> T:
     """Wait for what the service does in the background.
 
     Raises:

@@ -4,12 +4,11 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Mapping
 from pathlib import Path
-from typing import Protocol, TypeVar
+from typing import Protocol
 
 from pydantic import JsonValue
 
 Object = dict[str, JsonValue]
-_Seen = TypeVar("_Seen")
 
 
 class ScenarioCluster(Protocol):
@@ -48,5 +47,5 @@ class ScenarioCluster(Protocol):
     ) -> None:
         """What the log of a container shall hold."""
 
-    def wait_for(self, probe: Callable[[], _Seen], what: str, *, seconds: float = 30) -> _Seen:
+    def wait_for[Seen](self, probe: Callable[[], Seen], what: str, *, seconds: float = 30) -> Seen:
         """The first true value of `probe`."""

@@ -13,7 +13,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
-from typing import TYPE_CHECKING, TypeVar, cast
+from typing import TYPE_CHECKING, cast
 
 from interlock.index.ranking import analysis, bm25
 from interlock.index.ranking.analysis import CountedChunk, IndexedPage
@@ -28,7 +28,6 @@ if TYPE_CHECKING:
 
 FIELDS = ("section", "page", "name", "front")
 _MAX_MERGE_SIZE_RATIO = 4
-_T = TypeVar("_T")
 FileLocation = tuple[str, str]
 """The folder and the path of a file."""
 
@@ -68,14 +67,14 @@ class Segment:
             else int(self.live_pages[self.page_by_section].sum())
         )
 
-    def get_or_build_table(self, table_type: type[_T], build_table: Callable[[], _T]) -> _T:
+    def get_or_build_table[T](self, table_type: type[T], build_table: Callable[[], T]) -> T:
         """Return the cached lookup table of type `table_type`, and call `build_table` if there is none yet.
 
         A table covers all pages, including deleted ones. Few questions need one, so it is built on first use.
         """
         if table_type not in self._cached_tables:
             self._cached_tables[table_type] = build_table()
-        return cast("_T", self._cached_tables[table_type])
+        return cast("T", self._cached_tables[table_type])
 
     def get_live_document_mask(self, field: str) -> Mask | None:
         """Return a mask of the live documents of a field, or None if all are live."""
@@ -87,7 +86,7 @@ class Segment:
         """Return a mask of the pages that are in the given folders."""
         import numpy as np
 
-        return np.array([folder in folders for folder in self.folders], bool)[self.folder_by_page]
+        return np.array([folder in folders for folder in self.folders], bool).take(self.folder_by_page)
 
     def get_live_document_lengths(self, field: str) -> Ints:
         """Return the lengths of the live documents of a field."""

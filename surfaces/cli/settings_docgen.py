@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import inspect
 import json
-import types
 from collections.abc import Iterator
 from typing import Any, Literal, Union, get_args, get_origin
 
@@ -115,7 +114,7 @@ def _iter_models_in_annotation(annotation: Any, path: str) -> Iterator[tuple[str
 def _describe_type_annotation(annotation: Any) -> str:  # noqa: ANN401
     """Describe a type annotation in plain English."""
     origin, type_arguments = get_origin(annotation), get_args(annotation)
-    if origin in (Union, types.UnionType):
+    if origin is Union:
         return " or ".join(
             dict.fromkeys(
                 _describe_type_annotation(member_type)
@@ -130,7 +129,7 @@ def _describe_type_annotation(annotation: Any) -> str:  # noqa: ANN401
     if origin is not None and type_arguments:
         return (
             f"map of {_describe_type_annotation(type_arguments[-1])}"
-            if issubclass(origin, dict)
+            if origin is dict
             else _describe_type_annotation(type_arguments[0])
         )
     type_labels = {str: "text", int: "integer", float: "number", bool: "true or false"}

@@ -9,7 +9,6 @@ from __future__ import annotations
 from collections.abc import AsyncIterator, Awaitable, Callable
 from contextlib import asynccontextmanager
 from dataclasses import dataclass
-from typing import TypeVar
 
 import anyio
 import anyio.from_thread
@@ -20,7 +19,6 @@ from anyio.streams.memory import MemoryObjectReceiveStream
 from interlock.core.cancellation import Stop, use_stop_signal
 from interlock.core.errors import Unreachable
 
-T = TypeVar("T")
 ProgressCallback = Callable[[str], None]
 """A function that reports the current step of a job, with a message that we wrote."""
 ProgressSender = Callable[[float, str], "Awaitable[None]"]
@@ -34,7 +32,7 @@ class Workers:
     limiter: anyio.CapacityLimiter
     timeout_seconds: float | None
 
-    async def run_job(self, job: Callable[[ProgressCallback], T], report: ProgressSender) -> T:
+    async def run_job[T](self, job: Callable[[ProgressCallback], T], report: ProgressSender) -> T:
         """Run `job` in a thread and return its result.
 
         Raises Unreachable if the job exceeds the timeout. An exception from the job is raised again.

@@ -13,7 +13,7 @@ from abc import ABC, abstractmethod
 from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass
 from functools import cached_property
-from typing import TYPE_CHECKING, Any, ClassVar, Protocol, TypeVar, runtime_checkable
+from typing import TYPE_CHECKING, Any, ClassVar, Protocol, runtime_checkable
 
 from pydantic import BaseModel, JsonValue
 
@@ -30,7 +30,6 @@ if TYPE_CHECKING:
     from interlock.tools.registry import ToolRunner
     from interlock.tools.tool import Tool
 
-BackendT = TypeVar("BackendT")
 HealthCheck = Callable[[], Iterable["Health"]]
 
 
@@ -196,7 +195,7 @@ class SourceInterface(ABC):
         """The tools of this source that the settings define, built on first access."""
         return self.build_tools()
 
-    def find_backend(self, backend_type: type[BackendT]) -> BackendT | None:
+    def find_backend[BackendT](self, backend_type: type[BackendT]) -> BackendT | None:
         """Return this source's backend of the given type, or None.
 
         The backend is not yet restricted to a user's permissions.

@@ -118,8 +118,7 @@ def _read_yaml_syntax(text: str, hidden: bytearray) -> Syntax | None:
     depth = 0
     try:
         for token in yaml.scan(text, BoundedLoader):
-            start = token.start_mark.index
-            end = token.end_mark.index
+            start, end = _locate_token(token)
             comments = _YAML_COMMENT_PATTERN.finditer(text, position, start)
             syntax.spans += [(comment.start(), comment.start() + 1) for comment in comments]
             position = max(position, end)
@@ -139,9 +138,13 @@ def _read_yaml_syntax(text: str, hidden: bytearray) -> Syntax | None:
     return syntax
 
 
+def _locate_token(token: yaml.Token) -> tuple[int, int]:
+    assert token.start_mark and token.end_mark
+    return token.start_mark.index, token.end_mark.index
+
+
 def _add_yaml_token(syntax: Syntax, text: str, token: yaml.Token) -> None:
-    start = token.start_mark.index
-    end = token.end_mark.index
+    start, end = _locate_token(token)
     # The name of a tag, an anchor or an alias may be a password that lacks its quotes.
     if isinstance(token, yaml.TagToken):
         if text.startswith((' "', " '", " |", " >", " [", " {"), end):

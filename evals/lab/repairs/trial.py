@@ -9,7 +9,6 @@ from collections.abc import Callable
 from dataclasses import asdict, dataclass
 from functools import partial
 from pathlib import Path
-from typing import TypeVar
 
 from evals.lab.cluster import report
 from evals.lab.repairs.alerting import name_alert
@@ -26,7 +25,6 @@ from evals.relay.server import LONGEST_SECONDS
 from interlock.approvals.sequences.request_steps import list_request_steps
 from tests.fakes.openai_server import Json
 
-_Value = TypeVar("_Value")
 _POLL_SECONDS = 5
 _SETTLING_SECONDS = 90
 """How long the thread is still watched after the last verdict, for its report and the alert's end."""
@@ -154,7 +152,7 @@ class Trial:
         end = time.monotonic() + seconds
         self._wait_for("pause", lambda: time.monotonic() > end, 2 * seconds)
 
-    def _wait_for(self, subject: str, read_value: Callable[[], _Value | None], seconds: float) -> _Value:
+    def _wait_for[Value](self, subject: str, read_value: Callable[[], Value | None], seconds: float) -> Value:
         deadline = time.monotonic() + seconds
         while not (value := read_value()):
             if self.stopping.wait(_POLL_SECONDS):

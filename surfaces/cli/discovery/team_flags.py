@@ -4,11 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Callable
 from pathlib import Path
-from typing import TypedDict, TypeVar
+from typing import TypedDict
 
 import click
-
-_Command = TypeVar("_Command", bound=Callable[..., None])
 
 
 class TeamFlags(TypedDict):
@@ -157,7 +155,7 @@ _OPTIONS = (
 )
 
 
-def add_team_options[Command: Callable[..., None]](command: _Command) -> _Command:
+def add_team_options[Command: Callable[..., None]](command: Command) -> Command:
     for add_option in reversed(_OPTIONS):
         command = add_option(command)
     return command

@@ -10,14 +10,12 @@ from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass
 from datetime import date
 from itertools import islice
-from typing import TypeVar
 from urllib.parse import urlencode
 
 from interlock.core.errors import BadInput
 from interlock.surfaces.http.pages.html import EMPTY_HTML, Html, render_tag
 
 MAX_SEARCH_LENGTH, PAGE_SIZE = 200, 50
-_Row = TypeVar("_Row")
 
 
 @dataclass(frozen=True)
@@ -68,9 +66,9 @@ class ListFilter:
         """Return an address with the same search, at its first page."""
         return f"{path}?{urlencode(self.criteria | extra_parameters)}".removesuffix("?")
 
-    def take_page(
-        self, path: str, rows: Iterable[_Row], get_cursor: Callable[[_Row], object], size: int = PAGE_SIZE
-    ) -> tuple[list[_Row], Html]:
+    def take_page[Row](
+        self, path: str, rows: Iterable[Row], get_cursor: Callable[[Row], object], size: int = PAGE_SIZE
+    ) -> tuple[list[Row], Html]:
         """Return one page and the links to others. `rows` has the matches after `before`; `size + 1` are read."""
         page = list(islice(rows, size + 1))
         links = [render_tag("a", "Newest", href=self.build_url(path))] if self.before else []

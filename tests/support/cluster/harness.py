@@ -16,7 +16,7 @@ from datetime import UTC, datetime
 from functools import cached_property
 from http.client import HTTPResponse, HTTPSConnection
 from pathlib import Path
-from typing import Any, TypeVar
+from typing import Any
 from urllib.parse import urlencode
 
 import yaml
@@ -24,7 +24,6 @@ import yaml
 from tests.support.cluster.control_plane import client_context, write_kubeconfig
 from tests.support.cluster.kubelet import log_file
 
-T = TypeVar("T")
 Object = dict[str, Any]
 STRATEGIC = "application/strategic-merge-patch+json"
 MERGE = "application/merge-patch+json"
@@ -295,7 +294,7 @@ class KubeCluster:
         target = self.root / f"{namespace}-{name}.kubeconfig"
         return write_kubeconfig(target, self.ports["api"], self.root / "pki", name, token=token)
 
-    def wait_for(self, probe: Callable[[], T], what: str, *, seconds: float = 30) -> T:
+    def wait_for[T](self, probe: Callable[[], T], what: str, *, seconds: float = 30) -> T:
         """The first true value of `probe`, asked again until then."""
         end = time.monotonic() + seconds
         while not (found := probe()):

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable
 from datetime import UTC, datetime, timedelta
-from typing import Any, TypeVar
+from typing import Any
 
 from hypothesis import strategies as st
 
@@ -117,10 +117,10 @@ which = st.integers(0, 5)
 who = st.sampled_from(NAMES)
 pod = st.integers(0, 1)
 
-Step = TypeVar("Step", bound=Callable[..., None])
 
-
-def event(*states: str, weight: int, **drawn: st.SearchStrategy[Any]) -> Callable[[Step], Step]:
+def event[Step: Callable[..., None]](
+    *states: str, weight: int, **drawn: st.SearchStrategy[Any]
+) -> Callable[[Step], Step]:
     """Something that can happen while a change is in one of these states; always, when none is named."""
 
     def marked(step: Step) -> Step:

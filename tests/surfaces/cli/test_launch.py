@@ -44,12 +44,11 @@ def test_ctrl_c_during_an_import_prints_no_traceback(module_name, tmp_path):
 
 
 def test_an_interrupt_is_found_inside_the_error_that_wraps_it():
-    class InterruptedField:
-        def __set_name__(self, owner, name):
+    with pytest.raises(RuntimeError) as raised:  # noqa: PT012
+        try:
             raise KeyboardInterrupt
-
-    with pytest.raises(KeyboardInterrupt) as raised:
-        type("Table", (), {"column": InterruptedField()})
+        finally:
+            raise RuntimeError
     assert is_caused_by_interrupt(raised.value)
     assert not is_caused_by_interrupt(RuntimeError())
 

@@ -12,7 +12,7 @@ from contextlib import AbstractContextManager, contextmanager
 from dataclasses import dataclass
 from datetime import timedelta
 from pathlib import Path
-from typing import Any, TypeVar
+from typing import Any
 
 import anyio
 import httpx
@@ -39,7 +39,6 @@ from tests.surfaces.mcp.proofs.processes import official_suite, production, with
 
 DEMO = Path(interlock.__file__).parent / "replay" / "incidents" / "demo"
 ERAS = ("legacy", "2026-07-28")
-T = TypeVar("T")
 Said = dict[str, Any]
 
 
@@ -156,7 +155,7 @@ class Speak:
         self._home = home
         self._executable = executable
 
-    def http(
+    def http[T](
         self,
         url: str,
         told: Callable[[Client], Awaitable[T]],
@@ -176,7 +175,7 @@ class Speak:
 
         return anyio.run(main)
 
-    def stdio(
+    def stdio[T](
         self,
         told: Callable[[Client], Awaitable[T]],
         *arguments: str,

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from types import NoneType, UnionType
+from types import NoneType
 from typing import Any, Literal, Union, get_args, get_origin
 
 from hypothesis import strategies as st
@@ -56,7 +56,7 @@ def _of(annotation: Any) -> st.SearchStrategy[Any]:
     origin, inner = get_origin(annotation), get_args(annotation)
     if origin is Literal:
         return st.sampled_from(inner)
-    if origin in (Union, UnionType):
+    if origin is Union:
         return st.one_of([_of(each) for each in inner])
     if origin is tuple:
         return st.lists(_of(inner[0]), max_size=2)

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import time
 from collections.abc import Callable, Hashable
-from typing import Any, TypeVar, cast
+from typing import Any, cast
 from weakref import WeakKeyDictionary
 
 from interlock.core.cancellation import call_with_timeout
@@ -17,7 +17,6 @@ from interlock.core.evidence.gaps import report_gap
 from interlock.tools.sources.platforms.platform import Platform
 from interlock.tools.sources.platforms.sources import Platforms
 
-T = TypeVar("T")
 MINUTE_SECONDS = 60.0
 _DEFAULT_MAX_AGE_SECONDS = 10 * MINUTE_SECONDS  # a revision in a key can be a branch or a tag, which moves
 _MAX_CACHE_ENTRIES = 2_000
@@ -36,7 +35,7 @@ class PlatformTimeBudget:
         self.queried_platforms: dict[str, Platform] = {}
         self._spent_seconds: dict[str, float] = {}
 
-    def read_within_budget(self, platform: Platform, description: str, read: Callable[[], T]) -> T | None:
+    def read_within_budget[T](self, platform: Platform, description: str, read: Callable[[], T]) -> T | None:
         """Call `read` and return its result.
 
         If the platform fails or its time is used up, add a limit and return None.

@@ -11,7 +11,7 @@ from collections.abc import Collection, Sequence
 from copy import copy
 from dataclasses import dataclass, replace
 from datetime import datetime, timedelta
-from typing import Protocol, TypeVar
+from typing import Protocol
 
 from interlock.core.cancellation import map_in_threads
 from interlock.core.clusters.objects import KubeObject, ObjectRef
@@ -43,14 +43,11 @@ class _HasText(Protocol):
     def text(self) -> str: ...
 
 
-_Line = TypeVar("_Line", bound=_HasText)
-
-
 def measure_line_bytes(line: _HasText) -> int:
     return len(line.text.encode(errors="replace"))
 
 
-def select_newest_lines[Line: _HasText](lines: Sequence[_Line], max_bytes: int) -> Sequence[_Line]:
+def select_newest_lines[Line: _HasText](lines: Sequence[Line], max_bytes: int) -> Sequence[Line]:
     """Return the last lines that fit. No line is cut, because the redactor may miss a part of a secret."""
     byte_count = 0
     for index in reversed(range(len(lines))):

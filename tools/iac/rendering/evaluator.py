@@ -42,9 +42,9 @@ from interlock.tools.iac.rendering.terraform.terragrunt import find_terragrunt_t
 from interlock.tools.sources.upstream.packages import PackageUnavailable
 
 _MAX_DEPTH = 5
-_KeyT = TypeVar("_KeyT")
-_ResultT = TypeVar("_ResultT")
-_Results = dict[_KeyT, tuple[_ResultT, ReadResults]]
+KeyT = TypeVar("KeyT")
+ResultT = TypeVar("ResultT")
+_Results = dict[KeyT, tuple[ResultT, ReadResults]]
 _Finder = Callable[[Files], Sequence[Target]]
 
 
@@ -91,7 +91,7 @@ class Evaluator:
         other = copy.copy(self)
         other.files = self.files.replace_files(changes)
 
-        def keep_valid_results(results: _Results[_KeyT, _ResultT]) -> _Results[_KeyT, _ResultT]:
+        def keep_valid_results[KeyT, ResultT](results: _Results[KeyT, ResultT]) -> _Results[KeyT, ResultT]:
             entries = list(results.items()) if has_same_paths else []
             return {key: entry for key, entry in entries if other.files.confirms_results(entry[1], changes)}
 

@@ -15,7 +15,6 @@ from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from dataclasses import dataclass, replace
 from posixpath import basename, join, normpath
-from typing import TypeVar
 
 from interlock.core.errors import InterlockError, PolicyDenied
 from interlock.core.hcl.module_files import list_module_code_files
@@ -28,7 +27,6 @@ from interlock.tools.iac.terraform.run.model import TerraformRun
 from interlock.tools.iac.terraform.terragrunt.units import read_terragrunt_unit
 from interlock.tools.iac.terraform.workspaces import Workspaces
 
-_ResultT = TypeVar("_ResultT")
 WITHHELD_MESSAGE = "the message is withheld, because it can quote a file that you may not read"
 
 
@@ -62,9 +60,9 @@ class HiddenInputs:
         except InterlockError as error:
             raise (_withhold_error(error) if self.has_code else error) from None
 
-    def run_with_and_without(
-        self, job: TerraformRun, run: Callable[[TerraformRun], _ResultT], *, needs_comparison: bool = True
-    ) -> tuple[_ResultT, _ResultT | None]:
+    def run_with_and_without[ResultT](
+        self, job: TerraformRun, run: Callable[[TerraformRun], ResultT], *, needs_comparison: bool = True
+    ) -> tuple[ResultT, ResultT | None]:
         """Return the real result, and the one without the hidden files, or None if there is no such result.
 
         An error keeps its message only if it also occurs without those files.

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
 from pathlib import Path
-from typing import TypeVar
 
 from pydantic import ValidationError
 
@@ -26,7 +25,6 @@ from interlock.tools.sources.cloud.provider import CloudProvider, Scope
 from interlock.tools.sources.platforms.shapes import Found
 from interlock.tools.sources.shared.entries import LoginCheck
 
-RecordT = TypeVar("RecordT", bound=ResourceRecord)
 _PARTIAL_RECORDING_NOTE = "only the resources that the recorded workloads use were recorded"
 
 
@@ -84,7 +82,9 @@ class RecordedCloud(CloudProvider):
     def check_login(self) -> LoginCheck:
         return LoginCheck("is recorded")
 
-    def _select_records(self, part: str, records: Iterable[RecordT], scope: Scope) -> Found[RecordT]:
+    def _select_records[RecordT: ResourceRecord](
+        self, part: str, records: Iterable[RecordT], scope: Scope
+    ) -> Found[RecordT]:
         if part not in self._report.parts:
             raise NotServed("not recorded")
         resource_ids = {

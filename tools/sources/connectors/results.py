@@ -7,7 +7,6 @@ from __future__ import annotations
 
 import json
 from collections.abc import Collection, Iterator
-from typing import TypeVar
 
 from pydantic import JsonValue
 
@@ -15,7 +14,6 @@ from interlock.tools.sources.kubernetes.tables import build_table_data, render_t
 
 MAX_ROWS = 1_000
 _MAX_VALUES = 50_000
-EntryT = TypeVar("EntryT")
 _MAX_COLUMNS, _MAX_CELL_LENGTH = 20, 200
 
 
@@ -27,7 +25,7 @@ def truncate_rows(value: JsonValue) -> tuple[JsonValue, tuple[str, ...]]:
     remaining_values = _MAX_VALUES
     omitted_count = 0
 
-    def iter_kept_entries(entries: Collection[EntryT], depth: int) -> Iterator[EntryT]:
+    def iter_kept_entries[EntryT](entries: Collection[EntryT], depth: int) -> Iterator[EntryT]:
         nonlocal remaining_values, omitted_count
         for index, entry in enumerate(entries):
             # The few fields of a row or of the envelope stay together.

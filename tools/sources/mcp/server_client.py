@@ -18,7 +18,7 @@ import logging
 from collections.abc import AsyncIterator, Awaitable, Callable, Collection, Iterator, Mapping
 from contextlib import asynccontextmanager
 from dataclasses import dataclass
-from typing import TYPE_CHECKING, TypeVar, cast
+from typing import TYPE_CHECKING, cast
 
 import anyio
 from pydantic import JsonValue, TypeAdapter, ValidationError
@@ -33,7 +33,6 @@ if TYPE_CHECKING:
     from mcp_types import CallToolResult, InputRequiredResult, Tool
 
 
-T = TypeVar("T")
 MAX_RESPONSE_BYTES = 8_000_000
 _MAX_TOOL_LIST_PAGES = 20
 _MAX_ERROR_LENGTH = 300
@@ -131,7 +130,7 @@ class McpServerClient:
             for raw_definition in raw_definitions
         }
 
-    def _run_session_blocking(self, operation: Callable[[Client], Awaitable[T]]) -> T:
+    def _run_session_blocking[T](self, operation: Callable[[Client], Awaitable[T]]) -> T:
         """Run an operation in a new session until it finishes or the deadline passes.
 
         It runs in its own event loop, because the caller may already be running one.
@@ -142,7 +141,7 @@ class McpServerClient:
         with start_blocking_portal(name=SESSION_THREAD_NAME) as portal:
             return portal.call(self._run_session_with_timeout, operation)
 
-    async def _run_session_with_timeout(self, operation: Callable[[Client], Awaitable[T]]) -> T:
+    async def _run_session_with_timeout[T](self, operation: Callable[[Client], Awaitable[T]]) -> T:
         seconds = self.settings.timeout_seconds
         try:
             with anyio.fail_after(seconds):

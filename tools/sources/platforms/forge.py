@@ -9,7 +9,6 @@ import base64
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from datetime import UTC, datetime
-from typing import TypeVar
 
 from interlock.core.cancellation import map_in_threads
 from interlock.core.errors import InterlockError, Unreachable
@@ -55,9 +54,6 @@ class Patch:
     deleted: bool = False
 
 
-T = TypeVar("T")
-
-
 class Forge(Platform):
     """The base class for a Git hosting platform: GitHub, GitLab, Gitea or Azure DevOps."""
 
@@ -75,7 +71,7 @@ class Forge(Platform):
             lambda repository: self.fetch_repository_runs(repository, run_filter=run_filter)
         )
 
-    def read_repositories(self, read: Callable[[str], Found[T]]) -> Found[T]:
+    def read_repositories[T](self, read: Callable[[str], Found[T]]) -> Found[T]:
         """Call `read` for each repository. One that is refused becomes a limit, unless all are."""
         errors: dict[str, InterlockError] = {}
 

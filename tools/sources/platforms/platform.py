@@ -13,7 +13,7 @@ from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
 from dataclasses import replace
 from datetime import UTC, date, datetime
 from functools import cached_property
-from typing import ClassVar, Literal, TypeVar
+from typing import ClassVar, Literal
 from urllib.parse import quote
 
 from pydantic import JsonValue
@@ -39,7 +39,6 @@ from interlock.tools.sources.platforms.shapes import (
 from interlock.tools.sources.platforms.table_shapes import Table
 from interlock.tools.sources.platforms.unread_notes import UnreadNote
 
-T = TypeVar("T")
 Shape = Literal["runs", "versions", "endpoints", "costs", "commits", "events", "clusters", "tables"]
 CostKey = Literal["namespace", "team", "service"]
 MAX_NAMES, MAX_DETAILED_ITEMS = 1_000, 20
@@ -239,7 +238,7 @@ class Platform:
             else ()
         )
 
-    def fetch_endpoint_details(
+    def fetch_endpoint_details[T](
         self, name: str, names: Sequence[str], read: Callable[[str], T]
     ) -> Found[tuple[str, T]]:
         """Call `read` for each of `names` that matches `name`, and return pairs of name and result.

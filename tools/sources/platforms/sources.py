@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
 from contextlib import AbstractContextManager
 from copy import copy
-from typing import Self, TypeVar
+from typing import Self
 
 from pydantic import BaseModel
 
@@ -29,7 +29,6 @@ from interlock.tools.sources.platforms.settings import KINDS, PlatformsSettings
 from interlock.tools.sources.platforms.shapes import AliasSeen, Found
 from interlock.tools.sources.platforms.unread_notes import UnreadNote
 
-T = TypeVar("T")
 SYSTEM, PLATFORM_SOURCE_PREFIX = "platforms", "platform:"
 _MAX_PARALLEL_QUERIES = 8
 
@@ -111,7 +110,7 @@ class Platforms(NamedSources[Platform]):
             raise NotServed(f"{source} has no {shape}")
         return [self.configured[source]]
 
-    def query_platform(self, platform: Platform, read: Callable[[Platform], T]) -> T:
+    def query_platform[T](self, platform: Platform, read: Callable[[Platform], T]) -> T:
         """Call `read` on a platform and return its result.
 
         Raises Unreachable without calling `read` if the platform was unreachable a short time ago.
@@ -128,7 +127,7 @@ class Platforms(NamedSources[Platform]):
         with self.hide_values_in_names():
             return self._outages[platform.name].read_unless_down(read_platform)
 
-    def query_platforms_in_parallel(
+    def query_platforms_in_parallel[T](
         self, platforms: Sequence[Platform], read: Callable[[Platform], Found[T]]
     ) -> Found[T]:
         """Call `read` on each platform and merge the results, with `source` set on each record.

@@ -11,7 +11,7 @@ from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from datetime import datetime
 from functools import partial
-from typing import Any, ClassVar, TypeVar, cast
+from typing import Any, ClassVar, cast
 
 from pydantic import BaseModel, Field
 
@@ -28,9 +28,6 @@ from interlock.tools.sources.shared.digest import Digest, Observation, ServerRep
 from interlock.tools.sources.shared.entries import MAX_ENTRIES_PER_CALL, Entry, EntrySet, LoginCheck
 from interlock.tools.tool import Args, Context
 from interlock.tools.typed_tool import TypedResult, TypedTool
-
-_SettingsT = TypeVar("_SettingsT")
-_LoginT = TypeVar("_LoginT")
 
 
 class Snapshot(BaseModel, ABC):
@@ -61,8 +58,8 @@ class ServerKind[SettingsT, LoginT]:
     """How one vendor's servers are read. The functions get an entry's settings, and what it logs in with."""
 
     snapshot_type: type[Snapshot]
-    read_snapshot: Callable[[_SettingsT, _LoginT], Snapshot]
-    check_login: Callable[[_SettingsT, _LoginT], LoginCheck]
+    read_snapshot: Callable[[SettingsT, LoginT], Snapshot]
+    check_login: Callable[[SettingsT, LoginT], LoginCheck]
 
 
 @dataclass(frozen=True, kw_only=True)

@@ -6,7 +6,7 @@ import json
 import re
 from collections.abc import Iterable, Iterator
 from itertools import groupby
-from typing import TextIO
+from typing import TextIO, cast
 
 from pydantic import JsonValue
 
@@ -146,14 +146,13 @@ class _JsonReader:
 
     def _read_value(self) -> JsonValue:
         self._peek_char()
-        value: JsonValue
         try:
             value, self._position = _DECODER.raw_decode(self._text, self._position)
         except ValueError:
             raise BadInput(
                 f"it is not valid JSON, or a value has over {MAX_TEXT_BYTES:,} characters"
             ) from None
-        return value
+        return cast("JsonValue", value)
 
     def _skip_char(self, char: str) -> None:
         if self._peek_char() != char:

@@ -7,7 +7,6 @@ with the hidden values; what only the real ones show is named by its rule and it
 from __future__ import annotations
 
 from collections.abc import Callable, Hashable, Sequence
-from typing import TypeVar
 
 from interlock.core.assessment.model import ChangeFinding, sort_findings
 from interlock.core.assessment.terraform import build_resource_finding, mask_instance_keys
@@ -17,7 +16,6 @@ from interlock.tools.iac.drafts.preview.units import get_top_key
 from interlock.tools.iac.drafts.review.report import ChangeReview
 
 _HIDDEN_TEXT = "the details are left out, because they may quote a sensitive value"
-_Entry = TypeVar("_Entry")
 
 
 def adopt_judgement(shown: ChangeReview, real: ChangeReview) -> ChangeReview:
@@ -47,11 +45,11 @@ def adopt_judgement(shown: ChangeReview, real: ChangeReview) -> ChangeReview:
 
 
 def _match_entries[Entry](
-    shown_entries: Sequence[_Entry],
-    real_entries: Sequence[_Entry],
-    identify: Callable[[_Entry], Hashable],
-    mask: Callable[[_Entry], _Entry],
-) -> tuple[_Entry, ...]:
+    shown_entries: Sequence[Entry],
+    real_entries: Sequence[Entry],
+    identify: Callable[[Entry], Hashable],
+    mask: Callable[[Entry], Entry],
+) -> tuple[Entry, ...]:
     """Return the shown entries that are real too, and the other real ones masked."""
     real_identities = set(map(identify, real_entries))
     shown_identities = set(map(identify, shown_entries))

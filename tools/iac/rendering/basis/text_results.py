@@ -9,15 +9,12 @@ from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from contextvars import ContextVar
 from functools import wraps
-from typing import Concatenate, ParamSpec, TypeVar, cast
+from typing import Concatenate, cast
 
 from interlock.core.context_variables import set_for_block
 
 _MAX_BYTES = 50_000_000
 _ENTRY_BYTES = 300
-_Parameters = ParamSpec("_Parameters")
-_TextT = TypeVar("_TextT", bound=str | bytes)
-_ResultT = TypeVar("_ResultT")
 
 
 class _TextResults:
@@ -27,13 +24,15 @@ class _TextResults:
         self._results_by_text: dict[str | bytes, dict[object, object]] = {}
         self._byte_count = 0
 
-    def find_or_compute(self, text: str | bytes, call: object, compute: Callable[[], _ResultT]) -> _ResultT:
+    def find_or_compute[ResultT](
+        self, text: str | bytes, call: object, compute: Callable[[], ResultT]
+    ) -> ResultT:
         if self._byte_count > _MAX_BYTES:
             self._results_by_text = {}
             self._byte_count = 0
         results = self._results_by_text.setdefault(text, {})
         if call in results:
-            return cast(_ResultT, results[call])
+            return cast(ResultT, results[call])
         result = compute()
         self._byte_count += _ENTRY_BYTES
         if not results:
@@ -55,12 +54,12 @@ def share_text_results() -> Iterator[None]:
 
 
 def reuse_result[TextT: str | bytes, **Parameters, ResultT](
-    function: Callable[Concatenate[_TextT, _Parameters], _ResultT],
-) -> Callable[Concatenate[_TextT, _Parameters], _ResultT]:
+    function: Callable[Concatenate[TextT, Parameters], ResultT],
+) -> Callable[Concatenate[TextT, Parameters], ResultT]:
     """Mark a pure function of a text. Its result must be immutable, and either small or a text."""
 
     @wraps(function)
-    def find_result(text: _TextT, /, *args: _Parameters.args, **kwargs: _Parameters.kwargs) -> _ResultT:
+    def find_result(text: TextT, /, *args: Parameters.args, **kwargs: Parameters.kwargs) -> ResultT:
         results = _RESULTS.get()
         if results is None:
             return function(text, *args, **kwargs)

@@ -68,8 +68,8 @@ class _CountingLoader(PlainLoader):
 class _GoLoader(_CountingLoader):
     """Leaves the type of each unquoted scalar open."""
 
-    def resolve(self, kind: type[yaml.Node], value: str, implicit: tuple[bool, bool]) -> str:
-        if kind is yaml.ScalarNode and implicit[0]:
+    def resolve(self, kind: type[yaml.Node], value: object, implicit: tuple[bool, bool] | bool) -> str:
+        if kind is yaml.ScalarNode and isinstance(implicit, tuple) and implicit[0]:
             return _MERGE_TAG if value == "<<" else _UNQUOTED_TAG
         return _DEFAULT_TAGS[kind]
 
@@ -231,6 +231,7 @@ def _number_repeated_anchors(text: str) -> str:
     pieces = []
     position = 0
     for token in yaml.scan(text, PlainLoader):
+        assert token.end_mark
         if isinstance(token, yaml.AnchorToken):
             definition_lines[token.value] = token.end_mark.line + 1
         if isinstance(token, yaml.AnchorToken | yaml.AliasToken):

@@ -11,7 +11,7 @@ import hashlib
 import json
 import re
 from collections.abc import Callable, Mapping, Sequence
-from typing import TYPE_CHECKING, TypeVar
+from typing import TYPE_CHECKING
 
 from pydantic import JsonValue
 
@@ -66,7 +66,6 @@ _TERRAGRUNT_FUNCTION_PATTERN = re.compile(
 _SCOPE_NAMES = ("local", "include", "dependency", "feature", "values")
 _TEXT_SUFFIXES = (".hcl", ".tf", ".tfvars", ".json", ".yaml", ".yml")
 """A file of another kind may exist although the tree lacks it."""
-_ResultT = TypeVar("_ResultT")
 
 
 class TerragruntConsole:
@@ -92,7 +91,7 @@ class TerragruntConsole:
             parsed_files=self._parsed_files,
         )
 
-    def settle_result(self, read: Callable[[], _ResultT]) -> _ResultT:
+    def settle_result[ResultT](self, read: Callable[[], ResultT]) -> ResultT:
         """Call `read`, which opens its configurations, until it asks for nothing new. `failure` says why that ended early.
 
         One run of the console serves all requests of a round. A path that is computed from a file takes one more.

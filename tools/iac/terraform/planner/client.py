@@ -9,7 +9,6 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator, Mapping
 from contextlib import contextmanager, suppress
 from dataclasses import asdict, dataclass, replace
-from typing import TypeVar
 
 from pydantic import ValidationError
 
@@ -37,7 +36,6 @@ from interlock.tools.iac.terraform.state.backends import State
 _NO_INPUTS = Inputs({}, {})
 _MAX_PLAN_BYTES = 4_000_000_000
 """The planner applies `terraform.output_mb`. This is above the largest value of that setting."""
-_Result = TypeVar("_Result")
 
 
 @dataclass(frozen=True)
@@ -110,9 +108,9 @@ class PlannerClient:
             raise_if_stopped()
             raise explain_lost_planner(error, planner_settings) from None
 
-    def _wait_for_result(
-        self, channel: Channel, result_type: type[_Result], network: NetworkGrant | None = None
-    ) -> _Result:
+    def _wait_for_result[Result](
+        self, channel: Channel, result_type: type[Result], network: NetworkGrant | None = None
+    ) -> Result:
         while True:
             message = receive_planner_message(channel)
             if isinstance(message, result_type):

@@ -16,7 +16,6 @@ import traceback
 from collections.abc import Mapping
 from contextlib import suppress
 from dataclasses import asdict
-from typing import TypeVar
 
 from pydantic import JsonValue, TypeAdapter, ValidationError
 
@@ -41,7 +40,6 @@ from interlock.tools.iac.terraform.settings import TerraformSettings, collect_te
 _LOG = logging.getLogger("interlock.planner")
 _CONCURRENT_READS = 2
 _MAX_WAITING_READS = 50
-_Message = TypeVar("_Message")
 
 
 class Planner:
@@ -108,7 +106,7 @@ class _Session:
             else:
                 raise BadInput("the planner has not asked for files", hint=SAME_RELEASE_HINT)
 
-    def _receive_message(self, parser: TypeAdapter[_Message], max_bytes: int) -> _Message:
+    def _receive_message[Message](self, parser: TypeAdapter[Message], max_bytes: int) -> Message:
         try:
             return parser.validate_json(self._channel.receive(max_bytes))
         except ValidationError as error:
