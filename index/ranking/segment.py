@@ -86,7 +86,7 @@ class Segment:
         """Return a mask of the pages that are in the given folders."""
         import numpy as np
 
-        return np.array([folder in folders for folder in self.folders], bool).take(self.folder_by_page)
+        return np.asarray(np.array([folder in folders for folder in self.folders], bool)[self.folder_by_page])
 
     def get_live_document_lengths(self, field: str) -> Ints:
         """Return the lengths of the live documents of a field."""

@@ -12,7 +12,7 @@ import logging
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass
 from itertools import islice
-from typing import TYPE_CHECKING, Any, TypeVarTuple
+from typing import TYPE_CHECKING, Any
 
 from mcp.server.mcpserver.exceptions import ResourceError, ResourceNotFoundError
 from pydantic import JsonValue
@@ -29,7 +29,6 @@ if TYPE_CHECKING:
     from interlock.index.chunks import ContentKind
     from interlock.surfaces.mcp.reads import RuntimeProvider
 
-Ts = TypeVarTuple("Ts")
 log = logging.getLogger(__name__)
 MAX_PATHS = 1000
 MAX_LINES = 2000
@@ -45,7 +44,9 @@ class ResourceReader:
     workers: Workers
     change_client: ChangeClientSource | None
 
-    async def read_as_current_caller[T](self, read_resource: Callable[[McpCaller, *Ts], T], *args: *Ts) -> T:
+    async def read_as_current_caller[T, *Ts](
+        self, read_resource: Callable[[McpCaller, *Ts], T], *args: *Ts
+    ) -> T:
         """Run `read_resource` in a worker thread as the current caller.
 
         Raises ResourceNotFoundError if the resource does not exist or belongs to another principal. Raises

@@ -19,7 +19,7 @@ from evals.install.company import CHAT, Company, open_company
 from evals.install.lab import BUILT, IMAGES, NAMESPACE, NODE_IP, Lab, conda_program, free_port, until
 from evals.install.upgrade.log_store import open_log_store
 from evals.install.upgrade.model import ScriptedModel
-from evals.install.upgrade.shop import PRICES_MANIFEST, RUNBOOK, SHOP
+from evals.install.upgrade.shop import PRICES_MANIFEST, RUNBOOK, SHOP, run_prometheus
 from evals.lab.cluster import report
 from evals.lab.repairs.people import CHANNEL, COLLEAGUES, ON_CALL, SLACK_USERS, People
 from evals.lab.scenarios import LabError
@@ -73,7 +73,8 @@ class Installation:
         self.lab.kubectl(
             "create", "secret", "generic", "forge", f"--from-literal=git-write-token={forges.WRITE_TOKEN}"
         )
-        self._run_helm("INSTALL_CHART=release/deploy/chart bash install-interlock.sh")
+        with run_prometheus(self.lab, self.prometheus_port, {}):  # the script ends with the doctor
+            self._run_helm("INSTALL_CHART=release/deploy/chart bash install-interlock.sh")
         for name in SLACK_USERS:
             self.open_session(name)
 

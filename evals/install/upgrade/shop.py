@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import json
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 from contextlib import contextmanager
 from datetime import datetime
 from pathlib import Path
@@ -75,11 +75,17 @@ def send_alerts(lab: Lab, prometheus_port: int) -> Iterator[None]:
             ],
             "alerting": {"alertmanagers": [{"static_configs": [{"targets": [url.removeprefix("http://")]}]}]},
         }
-        (lab.home / "prometheus.yml").write_text(json.dumps(settings), encoding="utf-8")
-        options = [
-            "--config.file=prometheus.yml",
-            "--storage.tsdb.path=metrics",
-            f"--web.listen-address=127.0.0.1:{prometheus_port}",
-        ]
-        with lab.background(["prometheus", *options], lab.home / "prometheus.log"):
+        with run_prometheus(lab, prometheus_port, settings):
             yield
+
+
+@contextmanager
+def run_prometheus(lab: Lab, port: int, settings: Mapping[str, object]) -> Iterator[None]:
+    (lab.home / "prometheus.yml").write_text(json.dumps(settings), encoding="utf-8")
+    options = [
+        "--config.file=prometheus.yml",
+        "--storage.tsdb.path=metrics",
+        f"--web.listen-address=127.0.0.1:{port}",
+    ]
+    with lab.background(["prometheus", *options], lab.home / "prometheus.log"):
+        yield
