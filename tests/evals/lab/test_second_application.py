@@ -32,7 +32,7 @@ def runtime(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Runtime]:
         ("504s on statements in leeds, backend logs say 200", "timeout server", "is healthy"),
         ("what is wrong in nantes?", "cannot resolve the DNS name mariadb-primary", "unverified"),
         ("what is wrong in riga?", "a peer refuses: Connection Refused: not authorised", "cannot reach"),
-        ("I rolled back seville, is it ok now?", "Yes: nothing is wrong in seville", "cannot tell"),
+        ("I rolled back seville, is it ok now?", "No check finds a fault in namespace seville", "cannot tell"),
         ("is 2.3.1 live in split yet?", "split", "geneva"),
     ],
 )
@@ -40,3 +40,8 @@ def test_the_brief_is_right(runtime: Runtime, question: str, present: str, absen
     brief = str(answered(runtime, question)["brief"])
     assert present in brief
     assert absent not in brief
+
+
+def test_the_field_that_names_a_missing_object_is_the_cause(runtime: Runtime) -> None:
+    answer = str(answered(runtime, "what is wrong in namespace tallinn?")["answer"])
+    assert "It began when revision 2 set volumes[rules].configMap.name to door-rules" in answer

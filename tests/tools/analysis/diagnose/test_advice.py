@@ -77,7 +77,7 @@ def test_a_program_that_misses_a_setting_after_its_configuration_changed_gets_it
     d.log(NS, pod, (1, "KeyError: 'RATES_URL'"))
     told = asked(diagnose, d, tmp_path)
     assert step(told) == "put RATES_URL back in ConfigMap cart-config"
-    assert "It began when revision 4 brought a new config." in told.data["brief"]
+    assert "The main suspect is revision 4, which brought a new config." in told.data["brief"]
 
 
 @pytest.mark.parametrize("strategy", ["Recreate", "RollingUpdate"])

@@ -63,12 +63,14 @@ def explain_by_own_rollout(case: Case, chain: Chain) -> Chain:
         if is_own_rollout
         else f"{_format_revision(change)} of {format_name_with_namespace(change.subject, implied_namespace=case.namespace)}"
     )
+    is_proven = chain.root.is_certain and finding.is_certain and not is_guessed
+    opening = f"It began when {rollout_label}" if is_proven else f"The main suspect is {rollout_label}, which"
     cause = Cause(
-        certainty="proven" if chain.root.is_certain and finding.is_certain and not is_guessed else "likely",
+        certainty="proven" if is_proven else "likely",
         edge="own",
         subject=change.subject,
         change=change,
-        summary=f"It began when {rollout_label} {describe_field_change(main_field)}{note}.",
+        summary=f"{opening} {describe_field_change(main_field)}{note}.",
     )
     return replace(chain, cause=cause)
 
@@ -82,7 +84,10 @@ def _select_field_behind_fault(fields: Sequence[FieldChange], root: Finding) -> 
         field for field in fields if can_field_change_cause_finding(field.path, root.check)
     ] or list(fields)
     candidates = [
-        field for field in candidates if is_field_named_in_error(field, get_logged_error(root))
+        field
+        for field in candidates
+        if is_field_named_in_error(field, get_logged_error(root))
+        or root.facts.get("missing", "").endswith(f" {field.new}")
     ] or candidates
     if root.check == "shared_memory":
         candidates = [

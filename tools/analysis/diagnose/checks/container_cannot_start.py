@@ -1,6 +1,6 @@
 """Containers the runtime cannot start: the program is absent, not executable, or the sandbox fails.
 
-Detects: waiting reasons RunContainerError, CreateContainerError and StartError, runtime messages, and exit codes 126-128.
+Detects: waiting reasons RunContainerError, CreateContainerError and StartError, and runtime messages.
 Source: Kubernetes API, ContainerStateWaiting.reason; OCI runtime message `exec: "x": executable file not found in $PATH`.
 Severity: critical
 Fix: correct the command or the image.
