@@ -121,12 +121,14 @@ def _get_cached_credential(identity: EntraIdentity) -> TokenCredential:
     with require_extra_for_import("azure.identity"):
         from azure import identity as credentials
 
+        from interlock.core.http.requests_session import create_requests_session
+
     if identity.method == "cli":
         return credentials.AzureCliCredential(tenant_id=identity.tenant_id)
     if identity.method == "managed_identity":
         return credentials.ManagedIdentityCredential(client_id=identity.client_id or None)
     if not identity.secret and not identity.token_file:
-        return credentials.DefaultAzureCredential()
+        return credentials.DefaultAzureCredential(session=create_requests_session())
     options: dict[str, Any] = {
         "authority": identity.authority or None,
         # The operator configured the authority, so Microsoft's public cloud does not need to confirm it.
@@ -134,6 +136,7 @@ def _get_cached_credential(identity: EntraIdentity) -> TokenCredential:
         "connection_timeout": _TIMEOUT_SECONDS,
         "read_timeout": _TIMEOUT_SECONDS,
         "retry_total": 1,
+        "session": create_requests_session(),
         "connection_verify": identity.ca_file or True,
     }
     if identity.secret:

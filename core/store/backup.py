@@ -66,9 +66,10 @@ def write_database_backup(
         with open(os.open(partial_path, os.O_WRONLY | os.O_CREAT | os.O_TRUNC, 0o600), "wb") as backup_file:  # noqa: PTH123 - a mode
             with gzip.GzipFile(fileobj=backup_file, mode="wb", mtime=0) as gzip_file:
                 for line in _dump_database_as_lines(store):
-                    if backup_file.tell() >= next_check_offset:
+                    if gzip_file.tell() >= next_check_offset:
+                        gzip_file.flush()
                         make_room()
-                        next_check_offset = backup_file.tell() + _ROOM_CHECK_BYTES
+                        next_check_offset = gzip_file.tell() + _ROOM_CHECK_BYTES
                     digest.update(line)
                     gzip_file.write(line)
                     row_count += 1

@@ -46,9 +46,9 @@ class NotionPages:
         server.
         """
         from llama_index.readers.notion import base
-        from requests import Session  # noqa: TID251 - the reader's own, which would wait for ever
-        from requests.adapters import HTTPAdapter  # noqa: TID251
         from urllib3.util import Retry  # noqa: TID251
+
+        from interlock.core.http.requests_session import create_requests_session
 
         self._reader_module = base
         reader_arguments = dict(arguments)
@@ -59,10 +59,8 @@ class NotionPages:
             **base.NotionPageReader(**reader_arguments).headers,
         }
         self._timeout_seconds = timeout_seconds
-        self._session = Session()
         retries = Retry(5, read=0, status_forcelist=_RETRY_STATUSES, allowed_methods=None, backoff_factor=1)
-        self._session.mount("https://", HTTPAdapter(max_retries=retries))
-        self._session.mount("http://", HTTPAdapter(max_retries=retries))
+        self._session = create_requests_session(retries)
 
     def list_pages(self) -> Iterator[RemotePage]:
         """Yield every page that is not archived or in the trash."""

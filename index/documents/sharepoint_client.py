@@ -12,11 +12,11 @@ from urllib.parse import quote
 
 import requests  # noqa: TID251 - the reader's own library
 from llama_index.readers.microsoft_sharepoint import SharePointReader
-from requests.adapters import HTTPAdapter  # noqa: TID251
 from urllib3.util import Retry  # noqa: TID251
 
 from interlock.core.errors import BadInput, Unreachable
 from interlock.core.formats.json_view import JsonView, parse_json_view
+from interlock.core.http.requests_session import create_requests_session
 from interlock.core.services.settings import ServiceAccess
 from interlock.index.documents.connection_settings import build_tls_and_proxy_arguments
 
@@ -34,9 +34,8 @@ class SharePointClient(SharePointReader):  # type: ignore[misc]
         super().__init__(**arguments)
         self._files: list[JsonView] = []
         self._request_options = {"timeout": _TIMEOUT_SECONDS, **build_tls_and_proxy_arguments(connection)}
-        self._session = requests.Session()
+        self._session = create_requests_session(_RETRIES)
         self._session.headers.update(connection.get_unmasked_headers())
-        self._session.mount("https://", HTTPAdapter(max_retries=_RETRIES))
 
     def list_files(self, *, is_recursive: bool) -> list[JsonView]:
         """Return Graph's record of each file.

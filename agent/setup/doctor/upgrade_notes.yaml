@@ -356,6 +356,7 @@
       action: Set `agent.model`, or use the commands that the upgrade notes list, such as `interlock sql`. Check scripts and scheduled checks that ask such questions, because they still get an answer.
   details:
     - "Interlock needs Python 3.14. Install it with `uv tool install --force --python 3.14`, as [the manual](docs/operate/upgrade.md) shows. Copy the installation steps of the [CI recipe](docs/reference/ci-files.md) again. In a clone, run `make clean`. If you build the image with your own `BASE`, it must have Python 3.14 as `python3`."
+    - "Python 3.14 refuses a private certificate authority that lacks key identifiers, for the libraries of Confluence, Databricks and Google. If `interlock doctor` reports that, issue the certificate again."
     - "Without a language model, count and list objects with `interlock sql`, read logs with `interlock logs`, and list the changes of a period with `interlock changes --since 2h`. No command judges whether an action is safe; the card of `interlock request` shows its dry run and its risk."
     - "For code, use `interlock values`, `interlock owner`, `interlock search` and `interlock drift`. For a Terraform plan, use `interlock review --workspace NAME`."
     - "For other sources, use `interlock tools call` with `metrics_measure`, `metrics_query`, `alerts_list`, `cloud_resources`, `platform_runs`, `platform_versions`, `platform_endpoints` or `platform_cost`. Across clusters, use `fleet_health`, `fleet_find` or `fleet_diff`. Slack and the browser have no such commands, and need a language model."

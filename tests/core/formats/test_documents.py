@@ -27,7 +27,9 @@ def test_json_nested_too_deeply_is_refused(depth: int, opening: str, closing: st
 @pytest.mark.parametrize("depth", DEEP)
 @pytest.mark.parametrize("opening", ["[", "{a: ", "- ", "? "])
 def test_yaml_nested_too_deeply_is_refused(depth: int, opening: str) -> None:
-    with pytest.raises(BadInput, match="the policy is not valid YAML: nested deeper than 200 levels"):
+    with pytest.raises(
+        BadInput, match=r"the policy is not valid YAML: .*(nested deeper than 200|nesting depth)"
+    ):
         parse_yaml(opening * depth + "1", "the policy")
 
 

@@ -13,7 +13,7 @@ REDACTOR = Redactor(marker_key=b"key")
 WORD_SETS = [
     sorted(" ".join(entry) if isinstance(entry, tuple) else entry for entry in value)
     for name, value in vars(names).items()
-    if isinstance(value, set) or name == "_SECRET_WORD_ENDINGS"
+    if (isinstance(value, set) and value) or name == "_SECRET_WORD_ENDINGS"
 ]
 OTHER_NAMES = ["api key", "access key id", "value_wo", "password for Jörg", "cost", "größe", "vm-17"]
 INSERTS = ["(old)", "()", "\u200b", "\u3164", "\ufe0f", "\x1b[0m", "\x1b]0;", "`", "*", "\t", "\r", "\n", "é"]

@@ -32,7 +32,11 @@ def runtime(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Runtime]:
         ("504s on statements in leeds, backend logs say 200", "timeout server", "is healthy"),
         ("what is wrong in nantes?", "cannot resolve the DNS name mariadb-primary", "unverified"),
         ("what is wrong in riga?", "a peer refuses: Connection Refused: not authorised", "cannot reach"),
-        ("I rolled back seville, is it ok now?", "No check finds a fault in namespace seville", "cannot tell"),
+        (
+            "I rolled back seville, is it ok now?",
+            "No check finds a fault in namespace seville",
+            "cannot tell",
+        ),
         ("is 2.3.1 live in split yet?", "split", "geneva"),
     ],
 )

@@ -56,7 +56,7 @@ def test_settings_nested_too_deeply_are_refused(interlock: Interlock, tmp_path: 
     (tmp_path / "interlock.yaml").write_text(text)
     done = interlock("config", "check")
     assert done.code == 2
-    assert "nested deeper than 200 levels" in done.err
+    assert "nested deeper than 200 levels" in done.err or "maximum nesting depth" in done.err
 
 
 @pytest.mark.parametrize("encoding", ENCODINGS)

@@ -60,7 +60,7 @@ def test_alerts_that_were_left_out_are_said(interlock: Interlock, tmp_path: Path
     [
         (b"", "the alert alert.json is empty"),
         ("{'Müller'}".encode("latin-1"), "the alert alert.json is not UTF-8: line 1 has the byte 0xFC"),
-        (b"[" * 10_000, "the alert alert.json is nested deeper than 200 levels"),
+        (b"[" * 10_000 + b"]" * 10_000, "the alert alert.json is nested deeper than 200 levels"),
         (b"Alertname  Starts At  Summary  State\n", "the alert alert.json is not JSON: line 1"),
     ],
 )

@@ -108,7 +108,7 @@ def test_anything_else_is_bad_input_that_says_why(text: str, said: str) -> None:
 
 def test_an_alert_nested_too_deeply_is_refused() -> None:
     with pytest.raises(BadInput, match="the alert is nested deeper than 200 levels"):
-        parse_alert("[" * 10_000)
+        parse_alert("[" * 10_000 + "]" * 10_000)
 
 
 @pytest.mark.parametrize("started", [1767225600, 1767225600.0, 1767225600000, "2026-01-01T00:00:00Z"])
