@@ -98,6 +98,18 @@ def test_lines_that_are_only_counted_are_the_same_as_lines_that_are_read(
     assert found.lines == wanted.lines
 
 
+@pytest.mark.parametrize("late_count", [0, 1_500])
+@pytest.mark.parametrize("late_position", [1_000, 5_000])
+def test_a_backlog_in_a_large_file_hides_no_line_that_is_in_order(tmp_path, late_position, late_count):
+    file, first_time = tmp_path / "long.log", minutes_ago(200)
+    times = [first_time + timedelta(seconds=number) for number in range(10_000)]
+    start, end = times[3_000], times[3_099]
+    times[late_position:late_position] = [first_time] * late_count
+    file.write_text("".join(f"{at:%Y-%m-%dT%H:%M:%S.%fZ} INFO {'served ' * 120}\n" for at in times))
+    store = open_store("x", LogSourceSettings(kind="files", paths=[str(file)], seconds=300), {})
+    assert store.search(LogQuery(start=start, end=end, limit=5)).total == 100
+
+
 @pytest.mark.parametrize("end_minutes", [110, 61, 20])
 def test_lines_that_arrived_late_are_found_among_those_after_the_window(tmp_path, end_minutes):
     file, first_time = tmp_path / "long.log", minutes_ago(120)

@@ -19,6 +19,7 @@ import time
 from collections.abc import Iterator, Mapping
 from dataclasses import replace
 from datetime import UTC, datetime
+from itertools import count
 from pathlib import Path
 
 from interlock.core.cancellation import raise_if_stopped
@@ -41,6 +42,7 @@ from interlock.tools.sources.logs.times import TimeDefaults
 _ORDER_REMARK = "the files were not searched whole, so a newer line that is out of order can be missing"
 MAX_FILES = 2_000
 _LARGE_FILE_BYTES = 8_000_000
+_PROBE_STEP_BYTES = 1 << 17
 _MAX_PROBED_LINES = 200
 """Maximum number of lines that are read at a file offset to find a line with its own timestamp."""
 _POD_LOG_PATH_PATTERN = compile_linear(r"/pods/([a-z0-9-]+)_([a-z0-9.-]+)_[0-9a-f-]+/([a-z0-9-]+)/[^/]+$")
@@ -138,9 +140,7 @@ class FileStore:
                 collector.start_new_file()
                 skipped_lines = 0
                 if start and file_stat.st_size > _LARGE_FILE_BYTES and file is raw_file:
-                    skipped_lines = _seek_to_window_start(
-                        raw_file, file_stat.st_size, start - MAX_TIME_DISORDER, modified_at
-                    )
+                    skipped_lines = _seek_to_window_start(raw_file, start - MAX_TIME_DISORDER, modified_at)
 
                 def should_keep_reading(line_number: int) -> bool:
                     raise_if_stopped()
@@ -221,21 +221,23 @@ def _iter_matching_files(pattern: Path) -> Iterator[Path]:
     yield from (file for file in root.glob(str(pattern.relative_to(pattern.anchor))) if file.is_file())
 
 
-def _seek_to_window_start(file: io.BufferedReader, size: int, start: datetime, modified_at: datetime) -> int:
-    """Seek to a line at or before the start of the time window. Return the number of skipped lines."""
-    low, high = 0, size
-    while high - low > _LARGE_FILE_BYTES // 8:
-        middle = (low + high) // 2
-        at = _read_timestamp_after_offset(file, middle, modified_at)
-        if at is None:
+def _seek_to_window_start(file: io.BufferedReader, start: datetime, modified_at: datetime) -> int:
+    """Seek to a line at or before the start of the time window. Return the number of skipped lines.
+
+    A binary search would skip the window after it met one late line. This stops where time runs backwards.
+    """
+    offsets, newest_time = [0, 0], None
+    for offset in count(0, _PROBE_STEP_BYTES):
+        at = _read_timestamp_after_offset(file, offset, modified_at)
+        if at is None or at >= start or (newest_time and at < newest_time - MAX_TIME_DISORDER):
             break
-        low, high = (middle, high) if at < start else (low, middle)
+        offsets, newest_time = [offsets[1], offset], max(at, newest_time or at)
     file.seek(0)
-    skipped_lines = 0
-    while (remaining_bytes := low - file.tell()) > 0 and (block := file.read(min(remaining_bytes, 1 << 20))):
-        skipped_lines += block.count(b"\n")
+    skipped_lines = sum(
+        file.read(_PROBE_STEP_BYTES).count(b"\n") for _ in range(offsets[0] // _PROBE_STEP_BYTES)
+    )
     # The offset may be inside a line, so skip the rest of that line.
-    return skipped_lines + bool(low and file.readline())
+    return skipped_lines + bool(offsets[0] and file.readline())
 
 
 def _read_timestamp_after_offset(
