@@ -195,7 +195,7 @@ def describe_search_limitations(page: LogPage) -> Iterator[str]:
         newest_suffix = (
             f", the newest of {format_time(page.newest_outside_window)}" if page.newest_outside_window else ""
         )
-        yield f"{page.outside_window_count} lines match but lie outside the time window{newest_suffix}"
+        yield f"at least {page.outside_window_count} lines match but lie outside the time window{newest_suffix}"
     if page.no_namespace_count:
         yield f"{page.no_namespace_count} lines match but do not say their namespace, and are not shown; ask by service"
     if page.withheld_count:

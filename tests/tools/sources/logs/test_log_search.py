@@ -57,7 +57,7 @@ def test_a_record_is_a_line_with_its_place(folder: Path, calls: MakeCalls) -> No
     ]
     assert [str(locator) for locator in evidence.locators] == ["store.jsonl:1-2"]
     assert evidence.limits == (
-        "1 lines match but lie outside the time window, the newest of 2026-03-02T10:30:00Z",
+        "at least 1 lines match but lie outside the time window, the newest of 2026-03-02T10:30:00Z",
     )
     assert evidence.kind == "log"
 
