@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import json
+import random
 from dataclasses import replace
 from datetime import UTC, datetime, timedelta
 from pathlib import Path
@@ -98,16 +100,22 @@ def test_lines_that_are_only_counted_are_the_same_as_lines_that_are_read(
     assert found.lines == wanted.lines
 
 
-@pytest.mark.parametrize("late_count", [0, 1_500])
-@pytest.mark.parametrize("late_position", [1_000, 5_000])
-def test_a_backlog_in_a_large_file_hides_no_line_that_is_in_order(tmp_path, late_position, late_count):
+@pytest.mark.parametrize("uses_epoch", [False, True])
+@pytest.mark.parametrize("punctual_share", [0.02, 0.5])
+def test_a_late_host_in_a_large_file_hides_no_line_of_another(tmp_path, punctual_share, uses_epoch):
     file, first_time = tmp_path / "long.log", minutes_ago(200)
-    times = [first_time + timedelta(seconds=number) for number in range(10_000)]
-    start, end = times[3_000], times[3_099]
-    times[late_position:late_position] = [first_time] * late_count
-    file.write_text("".join(f"{at:%Y-%m-%dT%H:%M:%S.%fZ} INFO {'served ' * 120}\n" for at in times))
+    generator = random.Random(1)
+    lines = [(first_time + timedelta(seconds=n), generator.random() < punctual_share) for n in range(10_000)]
+    with file.open("w") as stream:
+        for at, is_punctual in lines:
+            logged_at = at if is_punctual else at - timedelta(hours=3)
+            time = logged_at.timestamp() if uses_epoch else logged_at.isoformat()
+            print(json.dumps({"ts": time, "msg": f"punctual={is_punctual} {'served ' * 120}"}), file=stream)
+    start, end = lines[3_000][0] - timedelta(seconds=0.5), lines[3_999][0] + timedelta(seconds=0.5)
     store = open_store("x", LogSourceSettings(kind="files", paths=[str(file)], seconds=300), {})
-    assert store.search(LogQuery(start=start, end=end, limit=5)).total == 100
+    assert store.search(LogQuery(start=start, end=end, limit=5)).total == sum(
+        is_punctual for _, is_punctual in lines[3_000:4_000]
+    )
 
 
 @pytest.mark.parametrize("end_minutes", [110, 61, 20])

@@ -3,7 +3,7 @@ rotated and compressed files.
 
 The safeguards are the same as in `jsonl`: line length and searches are bounded, only regular files are read,
 and links are not followed. A file that was last written before the time window is not opened. In a large
-uncompressed file, a binary search finds the start of the window, which works because logs are append-only.
+uncompressed file, the blocks before the window are skipped.
 
 Lines are named after their file. If no matching line has the name in a question, the source of that name is
 searched as a whole.
@@ -15,11 +15,11 @@ from __future__ import annotations
 import gzip
 import io
 import math
+import re
 import time
 from collections.abc import Iterator, Mapping
 from dataclasses import replace
 from datetime import UTC, datetime
-from itertools import count
 from pathlib import Path
 
 from interlock.core.cancellation import raise_if_stopped
@@ -42,9 +42,9 @@ from interlock.tools.sources.logs.times import TimeDefaults
 _ORDER_REMARK = "the files were not searched whole, so a newer line that is out of order can be missing"
 MAX_FILES = 2_000
 _LARGE_FILE_BYTES = 8_000_000
-_PROBE_STEP_BYTES = 1 << 17
-_MAX_PROBED_LINES = 200
-"""Maximum number of lines that are read at a file offset to find a line with its own timestamp."""
+_SKIPPED_BLOCK_BYTES, _EDGE_BYTES = 1 << 17, 1 << 10
+_CLOCK_MINUTE_PATTERN = re.compile(rb":\d\d:(?<=(\d\d:\d\d:))")
+_EPOCH_MINUTE_PATTERN = re.compile(rb"1(?<!\d1)\d{7}(?=\d\d)")
 _POD_LOG_PATH_PATTERN = compile_linear(r"/pods/([a-z0-9-]+)_([a-z0-9.-]+)_[0-9a-f-]+/([a-z0-9-]+)/[^/]+$")
 """Matches the path where a kubelet stores a container's log: /var/log/pods/NAMESPACE_POD_UID/CONTAINER/0.log.
 """
@@ -222,34 +222,26 @@ def _iter_matching_files(pattern: Path) -> Iterator[Path]:
 
 
 def _seek_to_window_start(file: io.BufferedReader, start: datetime, modified_at: datetime) -> int:
-    """Seek to a line at or before the start of the time window. Return the number of skipped lines.
-
-    A binary search would skip the window after it met one late line. This stops where time runs backwards.
-    """
-    offsets, newest_time = [0, 0], None
-    for offset in count(0, _PROBE_STEP_BYTES):
-        at = _read_timestamp_after_offset(file, offset, modified_at)
-        if at is None or at >= start or (newest_time and at < newest_time - MAX_TIME_DISORDER):
+    """Skip the first blocks of the file while they hold only older lines. Return the number of skipped lines."""
+    offset = skipped_lines = 0
+    while block := file.read(_SKIPPED_BLOCK_BYTES) + file.readline():
+        raise_if_stopped()
+        lines = (
+            parse_log_file_line(row.decode(errors="replace"), "", 0, service="", modified_at=modified_at)
+            for row in _select_rows_by_minute(block)
+        )
+        if max((line.at for line in lines if line.at), default=start) >= start:
             break
-        offsets, newest_time = [offsets[1], offset], max(at, newest_time or at)
-    file.seek(0)
-    skipped_lines = sum(
-        file.read(_PROBE_STEP_BYTES).count(b"\n") for _ in range(offsets[0] // _PROBE_STEP_BYTES)
-    )
-    # The offset may be inside a line, so skip the rest of that line.
-    return skipped_lines + bool(offsets[0] and file.readline())
-
-
-def _read_timestamp_after_offset(
-    file: io.BufferedReader, offset: int, modified_at: datetime
-) -> datetime | None:
-    """Return the first timestamp in the `_MAX_PROBED_LINES` lines after the offset, or None."""
+        offset, skipped_lines = file.tell(), skipped_lines + block.count(b"\n")
     file.seek(offset)
-    file.readline(1 << 20)
-    for _ in range(_MAX_PROBED_LINES):
-        raw_line = file.readline(1 << 20)
-        if at := parse_log_file_line(
-            raw_line.decode(errors="replace"), "", 0, service="", modified_at=modified_at
-        ).at:
-            return at
-    return None
+    return skipped_lines
+
+
+def _select_rows_by_minute(block: bytes) -> set[bytes]:
+    """Return the first and the last row of each minute that the block names, in whatever order they stand."""
+    minutes = set(_CLOCK_MINUTE_PATTERN.findall(block[:_EDGE_BYTES] + block[-_EDGE_BYTES:]))
+    # In a busy log, the minutes at a block's ends account for every row, and counting them is ten times faster.
+    if sum(map(block.count, minutes)) != block.count(b"\n"):
+        minutes = set(_CLOCK_MINUTE_PATTERN.findall(block) or _EPOCH_MINUTE_PATTERN.findall(block))
+    positions = {position for minute in minutes for position in (block.find(minute), block.rfind(minute))}
+    return {block[block.rfind(b"\n", 0, at) + 1 : block.find(b"\n", at) + 1 or None] for at in positions}
