@@ -110,7 +110,12 @@ def test_a_late_host_in_a_large_file_hides_no_line_of_another(tmp_path, punctual
         for at, is_punctual in lines:
             logged_at = at if is_punctual else at - timedelta(hours=3)
             time = logged_at.timestamp() if uses_epoch else logged_at.isoformat()
-            print(json.dumps({"ts": time, "msg": f"punctual={is_punctual} {'served ' * 120}"}), file=stream)
+            print(
+                json.dumps(
+                    {"ts": time, "msg": f"due {first_time if at.second < 2 else ''} {'served ' * 120}"}
+                ),
+                file=stream,
+            )
     start, end = lines[3_000][0] - timedelta(seconds=0.5), lines[3_999][0] + timedelta(seconds=0.5)
     store = open_store("x", LogSourceSettings(kind="files", paths=[str(file)], seconds=300), {})
     assert store.search(LogQuery(start=start, end=end, limit=5)).total == sum(
