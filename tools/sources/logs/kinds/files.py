@@ -43,8 +43,8 @@ _ORDER_REMARK = "the files were not searched whole, so a newer line that is out 
 MAX_FILES = 2_000
 _LARGE_FILE_BYTES = 8_000_000
 _SKIPPED_BLOCK_BYTES, _EDGE_BYTES = 1 << 17, 1 << 10
-_CLOCK_MINUTE_PATTERN = re.compile(rb"(?s):\d\d:(?!\d\d:\d)(?<=(...\d\d:\d\d:))")
-"""Captures a minute with the three bytes before it, which are the day in most formats."""
+_CLOCK_MINUTE_PATTERN = re.compile(rb"(?s):\d\d:(?!\d\d:\d)(?<=(.{12}\d\d:\d\d:))")
+"""Captures a minute with the twelve bytes before it, which hold its date."""
 _EPOCH_MINUTE_PATTERN = re.compile(rb"1(?<!\d1)\d{7}(?=\d\d)")
 _POD_LOG_PATH_PATTERN = compile_linear(r"/pods/([a-z0-9-]+)_([a-z0-9.-]+)_[0-9a-f-]+/([a-z0-9-]+)/[^/]+$")
 """Matches the path where a kubelet stores a container's log: /var/log/pods/NAMESPACE_POD_UID/CONTAINER/0.log.
@@ -240,9 +240,13 @@ def _seek_to_window_start(file: io.BufferedReader, start: datetime, modified_at:
 
 def _select_rows_by_minute(block: bytes) -> set[bytes]:
     """Return the first and the last row of each minute that the block names, in whatever order they stand."""
-    minutes = set(_CLOCK_MINUTE_PATTERN.findall(block[:_EDGE_BYTES] + block[-_EDGE_BYTES:]))
+    minutes = _find_clock_minutes(block[:_EDGE_BYTES] + block[-_EDGE_BYTES:])
     # In a busy log, the minutes at a block's ends account for every row, and counting them is ten times faster.
     if sum(map(block.count, minutes)) != block.count(b"\n"):
-        minutes = {*_CLOCK_MINUTE_PATTERN.findall(block), *_EPOCH_MINUTE_PATTERN.findall(block)}
+        minutes = {*_find_clock_minutes(block), *_EPOCH_MINUTE_PATTERN.findall(block)}
     positions = {find(minute) + len(minute) - 1 for minute in minutes for find in (block.find, block.rfind)}
     return {block[block.rfind(b"\n", 0, at) + 1 : block.find(b"\n", at) + 1 or None] for at in positions}
+
+
+def _find_clock_minutes(text: bytes) -> set[bytes]:
+    return {minute.rpartition(b"\n")[2] for minute in set(_CLOCK_MINUTE_PATTERN.findall(b"\n" * 12 + text))}
