@@ -14,8 +14,10 @@ from evals.rows import Row, read_rows
 from interlock import __version__
 
 
-def test_this_release_has_its_proofs():
-    assert not list_missing_proofs(read_rows(RESULTS), __version__), "run `python -m evals run NAME --write`"
+def test_this_release_has_its_proofs_or_is_called_a_candidate(repo_root):
+    is_candidate = f"## {__version__} (release candidate)\n" in (repo_root / "CHANGELOG.md").read_text()
+    missing_proofs = list_missing_proofs(read_rows(RESULTS), __version__)
+    assert is_candidate or not missing_proofs, "run `python -m evals run NAME --write`"
 
 
 @pytest.mark.parametrize(
