@@ -7,6 +7,7 @@ It needs Linux, PostgreSQL, git, helm, jq, kubectl, rg, sqlite3 and terraform.
 from __future__ import annotations
 
 import re
+import shutil
 import statistics
 import tempfile
 from collections.abc import Iterator, Sequence
@@ -30,6 +31,8 @@ _ENOUGH_SECONDS = 0.3
 _MAX_CALLS = 5
 _MIN_SECONDS = 0.001
 
+_PROGRAMS = ("git", "helm", "jq", "kubectl", "rg", "sqlite3", "terraform")
+
 
 @click.command(help=__doc__)
 @click.option(
@@ -41,6 +44,8 @@ def main(word: str, scale: float) -> None:
     inputs = select_rows(INPUTS, word)
     if not inputs:
         raise click.UsageError(f"no row has the text {word!r}")
+    if not word and (missing := [name for name in _PROGRAMS if not shutil.which(name)]):
+        raise click.UsageError(f"put {', '.join(missing)} on PATH")
     adopt_orphans()
     timings = current_result().timings
     for bench_input in inputs:

@@ -123,7 +123,7 @@ def test_a_root_gives_runbooks_values_and_reviews_and_nothing_in_it_runs(
         ("plan_review", {"path": "plan.json"}, "replace"),
         ("plan_review", {"path": "../plan.json"}, "no file in a folder that is open"),
         ("plan_review", {"path": "a" * 300}, "no file in a folder that is open"),
-        ("plan_review", {"path": "long-module.json"}, "File name too long"),
+        ("plan_review", {"path": "long-module.json"}, "module.long.aws_db_instance.orders"),
         ("kubernetes_list", {"kind": "pods"}, "`interlock init`"),
     ]
 
