@@ -52,7 +52,7 @@ def test_a_diagnosis_explains_with_what_is_measured(runtime: Runtime) -> None:
     said = answered(runtime, "why does checkout-api fail?")
     assert "unverified" not in said["answer"] and all(claim["verified"] for claim in said["claims"])
     assert said["brief"].startswith("checkout-api (shop) fails 9 % of its requests")
-    assert "It began when revision 2 changed the image from 0.9 to 1.0." in said["brief"]
+    assert "The main suspect is revision 2, which changed the image from 0.9 to 1.0." in said["brief"]
 
 
 def test_the_page_of_the_evidence_shows_the_chart(runtime: Runtime) -> None:
