@@ -15,6 +15,7 @@ from http.client import HTTPSConnection
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from typing import Any, Literal
 
+from interlock.core.connections.tls import create_tls_context
 from tests.fakes.server_thread import serve_in_thread
 
 Fault = Literal[
@@ -54,7 +55,7 @@ def run_fault_proxy(port: int, ca_file: str) -> Iterator[FaultProxy]:
 
 
 def _handler(held: FaultProxy, port: int, ca_file: str) -> type[BaseHTTPRequestHandler]:  # noqa: C901 - one class
-    context = ssl.create_default_context(cafile=ca_file)
+    context = create_tls_context(ca_file)
 
     class Handler(BaseHTTPRequestHandler):
         protocol_version = "HTTP/1.1"

@@ -20,6 +20,7 @@ from dataclasses import dataclass, field
 from http.client import HTTPException, HTTPSConnection
 from pathlib import Path
 
+from interlock.core.connections.tls import create_tls_context
 from tests.support.cluster.binaries import Programs
 
 READY_SECONDS = 90.0
@@ -222,7 +223,7 @@ def die_with_parent() -> None:
 
 def client_context(pki: Path, user: str = "admin") -> ssl.SSLContext:
     """TLS as `user` towards the API server."""
-    context = ssl.create_default_context(cafile=str(pki / "ca.crt"))
+    context = create_tls_context(pki / "ca.crt")
     context.load_cert_chain(pki / f"{user}.crt", pki / f"{user}.key")
     return context
 
@@ -247,6 +248,8 @@ def _answer(port: int, pki: Path, path: str) -> bytes:
     try:
         connection.request("GET", path)
         return connection.getresponse().read()
+    except ssl.SSLCertVerificationError as error:
+        raise DidNotStart(f"the API server's certificate is refused: {error}") from error
     except OSError, HTTPException:
         return b""
     finally:

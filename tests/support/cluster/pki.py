@@ -1,6 +1,7 @@
 """The certificates of one throw-away control plane: two authorities, a server, and one client for each part.
 
 Elliptic-curve keys, because they are made in a millisecond; valid for two days; nothing leaves the folder.
+Like those of older EKS clusters, they have no key identifiers, so `ssl.create_default_context` refuses them.
 """
 
 from __future__ import annotations

@@ -49,9 +49,9 @@ def kube_namespace(kube_cluster: KubeCluster) -> str:
 def own_cluster() -> Iterator[KubeCluster]:
     """A cluster of the caller's own, where nobody else changes anything meanwhile; it stops with the caller."""
     with tempfile.TemporaryDirectory(prefix="interlock-kube-", ignore_cleanup_errors=True) as folder:
-        pid = _start(Path(folder), owner=os.getpid())
+        pid = _start_cluster(Path(folder), owner=os.getpid())
         try:
-            with closing(_ready(Path(folder), pid)) as cluster:
+            with closing(KubeCluster(Path(folder))) as cluster:
                 yield cluster
         finally:
             os.kill(pid, signal.SIGTERM)
@@ -64,26 +64,25 @@ def _shared(run: str) -> Iterator[KubeCluster]:
     root.mkdir(mode=0o700, exist_ok=True)
     with locked(root / "lock"):
         if not (root / "ready").exists():
-            _ready(root, _start(root, owner=os.getppid()))
+            _start_cluster(root, owner=os.getppid())
     with closing(KubeCluster(root)) as cluster:
         yield cluster
 
 
-def _start(root: Path, *, owner: int) -> int:
+def _start_cluster(root: Path, *, owner: int) -> int:
+    """Return the process id of a ready cluster. Its log lies elsewhere, because a failed cluster removes `root`."""
     environment = {**os.environ, "PYTHONPATH": str(Path(__file__).parents[3])}
     argv = [sys.executable, "-m", "tests.support.cluster.run", "--root", str(root), "--until", str(owner)]
-    log = (os.POSIX_SPAWN_OPEN, 1, str(root / "run.log"), os.O_WRONLY | os.O_CREAT, 0o600)
-    both = (os.POSIX_SPAWN_DUP2, 1, 2)
-    return os.posix_spawnp("setsid", ["setsid", *argv], environment, file_actions=[log, both])
-
-
-def _ready(root: Path, pid: int) -> KubeCluster:
-    end = time.monotonic() + START_SECONDS
-    while not (root / "ready").exists():
-        if os.waitpid(pid, os.WNOHANG)[0]:
-            pytest.fail(f"the test cluster did not start: {(root / 'run.log').read_text()[-2000:]}")
-        if time.monotonic() > end:
-            os.kill(pid, signal.SIGTERM)
-            pytest.fail(f"the test cluster is not ready after {START_SECONDS:.0f} s")
-        time.sleep(0.05)
-    return KubeCluster(root)
+    deadline = time.monotonic() + START_SECONDS
+    with tempfile.TemporaryFile("w+") as log:
+        redirections = [(os.POSIX_SPAWN_DUP2, log.fileno(), stream) for stream in (1, 2)]
+        pid = os.posix_spawnp("setsid", ["setsid", *argv], environment, file_actions=redirections)
+        while not (root / "ready").exists():
+            if os.waitpid(pid, os.WNOHANG)[0]:
+                log.seek(0)
+                pytest.fail(f"the test cluster did not start: {log.read()[-2000:]}")
+            if time.monotonic() > deadline:
+                os.kill(pid, signal.SIGTERM)
+                pytest.fail(f"the test cluster is not ready after {START_SECONDS:.0f} s")
+            time.sleep(0.05)
+    return pid

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import http.client
 import json
-import ssl
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass
 from functools import cache
@@ -15,6 +14,7 @@ from urllib.parse import urlsplit
 import pytest
 import yaml
 
+from interlock.core.connections.tls import create_tls_context
 from tests.support.cluster.control_plane import write_kubeconfig
 from tests.support.cluster.harness import KubeCluster
 
@@ -52,7 +52,7 @@ class Held:
         self, method: str, path: str, body: object = None, *, headers: Mapping[str, str] | None = None
     ) -> tuple[int, Json]:
         """One request; the status and what the API server said."""
-        context = ssl.create_default_context(cafile=str(self.cluster.ca_file))
+        context = create_tls_context(self.cluster.ca_file)
         url = urlsplit(self.cluster.url)
         connection = http.client.HTTPSConnection(url.hostname or "", url.port, timeout=30, context=context)
         kind = "application/merge-patch+json" if method == "PATCH" else "application/json"

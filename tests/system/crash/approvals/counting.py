@@ -18,6 +18,7 @@ from pathlib import Path
 from typing import Any
 from urllib.parse import parse_qs, urlsplit
 
+from interlock.core.connections.tls import create_tls_context
 from tests.fakes.server_thread import serve_in_thread
 from tests.system.crash.approvals.spots import Spot
 
@@ -81,7 +82,7 @@ class Counting:
 def counting(port: int, pki: Path) -> Iterator[Counting]:
     """A running one, before the API server at `port`, whose certificates lie in `pki`."""
     held = Counting()
-    context = ssl.create_default_context(cafile=str(pki / "ca.crt"))
+    context = create_tls_context(pki / "ca.crt")
     http = _Server(
         ("127.0.0.1", 0),
         _handler(held, lambda: HTTPSConnection("127.0.0.1", port, context=context, timeout=30)),
