@@ -36,7 +36,7 @@ def review_asked_plan(request):
     message = request["messages"][-1]
     if message["role"] != "user" or not request.get("tools"):
         return Reply("Note: done.")
-    number = re.match(r"what does PR (\d+)", str(message["content"]))
+    number = re.search(r"what does PR (\d+)", str(message["content"]))
     return Reply(
         calls=(
             ToolCall.of("terraform_review", workspace="prod", pull_request=int(number[1]) if number else 0),
