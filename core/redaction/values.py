@@ -22,6 +22,8 @@ _LINE_BREAK_PATTERN = re.compile(
     rb"(?:&[\w-]++ *+|!!\w++ *+){0,2}(?:(?<= )#[^\n]*+|\\)?\r?\n(?:[ \t\r]*+(?:#[^\n]*+)?\n)*+([ \t]++)"
 )
 """Between a key and the value below it can stand an anchor, a tag, a backslash and comments."""
+_SHELL_CONTINUATION_PATTERN = re.compile(rb"(?<==)[\"']?\\\r?\n(?=\S)")
+"""A shell joins `NAME=\\` with the next line, which needs no indentation."""
 _BLOCK_TAG_PATTERN = re.compile(rb"(?:[&!][\w!-]++ ++){1,2}(?=[|>][-+0-9]{0,2}[ \t]*+\r?\n)")
 _NESTED_ENTRY_PATTERN = re.compile(
     rb"""[#{\[]|[-?]\s|(?:"[^"\n]*+"|'[^'\n]*+'|[^\s:"'][^\n:]*+(?::[^\s:]++)*+) ?:(?:\s|$)"""
@@ -65,9 +67,11 @@ def find_value_span(raw: bytes, pos: int, indent: int = 0) -> ValueSpan | None:
 
 
 def find_value_start(raw: bytes, pos: int, indent: int) -> int:
-    """Return `pos`, or the start of a value that stands on the next line, indented deeper than its key."""
+    """Return `pos`, or the start of a value on the next line: after a backslash, or deeper than its key."""
     if block_tag := _BLOCK_TAG_PATTERN.match(raw, pos, pos + 100):
         return block_tag.end()
+    if continuation := _SHELL_CONTINUATION_PATTERN.match(raw, pos):
+        return continuation.end()
     line_break = _LINE_BREAK_PATTERN.match(raw, pos, pos + 400)
     if line_break is None or len(line_break[1]) <= indent:
         return pos

@@ -1,0 +1,77 @@
+"""A list's items are hidden in text as in the parsed document, however the list is written."""
+
+import json
+
+import pytest
+import yaml
+from hypothesis import given
+from hypothesis import strategies as st
+
+from interlock.core.redaction import Redactor
+from tests.support.growth import assert_linear_cost
+
+LAYOUTS = {
+    "JSON": json.dumps,
+    "indented JSON": lambda document: json.dumps(document, indent=2),
+    "JSON in a log field": lambda document: json.dumps({"body": json.dumps(document)}),
+    "YAML": yaml.safe_dump,
+    "YAML from Windows": lambda document: yaml.safe_dump(document, line_break="\r\n"),
+    "quoted YAML": lambda document: yaml.safe_dump(document, default_style='"'),
+    "YAML with brackets": lambda document: yaml.safe_dump(document, default_flow_style=None, width=30),
+    "HCL": lambda document: "".join(
+        f"{key} = {json.dumps(value, indent=2)}\n" for key, value in document["app"].items()
+    ),
+}
+NAMES = ("passwords", "password", "api_keys", "adminPasswords", "ACCESS_TOKEN")
+SECRETS = st.from_regex(r"Zq[1-9][a-z]{3}[1-9][A-Z][a-z]{2}[1-9][A-Z]", fullmatch=True)
+
+
+@pytest.mark.parametrize("layout", LAYOUTS)
+@given(name=st.sampled_from(NAMES), secrets=st.lists(SECRETS, min_size=1, max_size=5))
+def test_each_item_is_hidden_and_the_next_list_stays(layout, name, secrets):
+    text = LAYOUTS[layout]({"app": {name: secrets, "zones": ["north-1", "south-2"]}})
+    redacted = Redactor().clean_text(text)
+    assert "Zq" not in redacted
+    assert "north-1" in redacted and "south-2" in redacted
+    assert Redactor().clean_text(redacted) == redacted
+
+
+@pytest.mark.parametrize(
+    "text",
+    [
+        "passwords:  # rotated monthly\n  - sunshine  # old\n\n  # new\n  - Zq8mango\n",
+        "passwords: &logins\n  - &first sunshine\n  - 'Zq8mango'\n",
+        "Passwords:\n- ask the on-call engineer\n- Zq8mango\n",
+        'passwords = [\n  "sunshine", # old\n  "Zq8mango",\n]\n',
+        'passwords: ["sunshine", "Zq8mango"',
+        "export TOKEN=\\\nZq8mango\n",
+        'export TOKEN="\\\r\nZq8mango"\r\n',
+    ],
+)
+def test_comments_anchors_and_continued_lines_show_no_secret(text):
+    redacted = Redactor().clean_text(text)
+    assert "Zq8mango" not in redacted
+    assert "sunshine" not in redacted
+
+
+@pytest.mark.parametrize(
+    "text",
+    [
+        "imagePullSecrets:\n- regcred\n",
+        "secrets:\n  - db_password\n  - api_key\n",
+        "credentials:\n- name: registry\n- 'path': one\n",
+        "passwords = [\n  var.first,\n  random_password.second.result,\n]\n",
+        "Password:\n- must have twelve characters\n",
+        "steps:\n- password:\n- checkout\n",
+    ],
+)
+def test_names_code_and_sentences_in_a_list_stay(text):
+    assert Redactor().clean_text(text) == text
+
+
+@pytest.mark.parametrize(
+    "part",
+    ["token: [a,", 'token: ["', "- a # token:\n", "- 'token:'\n", "token:\n", '"token: [",', "token: [ #\n"],
+)
+def test_lists_cost_linear_time(part):
+    assert_linear_cost(lambda count: Redactor().clean_text("token: [" + part * count), 8_000)
