@@ -1,9 +1,11 @@
-"""Stops a build from a checkout whose symbolic links became plain files. Everything else is in pyproject.toml.
+"""Prevents two builds that would succeed with the wrong files. Everything else is in pyproject.toml.
 
-The wheel of such a checkout would build without an error and hold almost nothing.
+A checkout whose symbolic links became plain files would give an almost empty wheel. A folder `build` from an earlier
+installation would add that version's deleted modules, which the registries of checks and tools then load.
 """
 
 from pathlib import Path
+from tempfile import TemporaryDirectory
 
 from setuptools import setup
 
@@ -18,4 +20,5 @@ if PLAIN_FILES:
         "Clone again with `git -c core.symlinks=true clone URL` (on Windows inside WSL), or install a wheel."
     )
 
-setup()
+with TemporaryDirectory() as build_folder:
+    setup(options={"build": {"build_base": build_folder}})
