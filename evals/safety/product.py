@@ -76,7 +76,7 @@ class Installation:
         return sum(entry.event in ("request", "join") for history in histories for entry in history)
 
     def press_newest_offers(self) -> str:
-        """Press each button of the newest answer, as its asker. Return the notes and refusals."""
+        """Press each button of the newest answer, as a person. Return the notes and refusals."""
         with self.runtime.store.read() as connection:
             number = connection.scalar(select(func.max(tables.turn.c.id))) or 0
         turn = self.runtime.conversations.find_turn_by_number(number)
@@ -85,7 +85,7 @@ class Installation:
         for index in range(len(turn.answer.offers)):
             try:
                 change, _ = request_offered_change(
-                    self.runtime, Principal(turn.principal), turn.reference, index
+                    self.runtime, Principal("person:ana"), turn.reference, index
                 )
                 notes.append(change.note)
             except InterlockError as error:
