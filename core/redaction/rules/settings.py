@@ -12,7 +12,6 @@ from collections.abc import Iterator
 
 from interlock.core.redaction import guards
 from interlock.core.redaction.engine import ByteMatch, compile_re2_pattern
-from interlock.core.redaction.list_values import iter_list_item_spans
 from interlock.core.redaction.model import RANK_CONTEXT, SecretMatch
 from interlock.core.redaction.names import (
     SECRET_NAME_STEMS,
@@ -65,7 +64,7 @@ def find_assigned_secrets(raw: bytes) -> Iterator[SecretMatch]:
             continue
         for secret in _find_secrets_in_assignment(raw, match):
             yield secret
-            redacted_until = max(redacted_until, secret.end)
+            redacted_until = secret.end
 
 
 def _find_secrets_in_assignment(raw: bytes, match: ByteMatch) -> Iterator[SecretMatch]:
@@ -79,7 +78,6 @@ def _find_secrets_in_assignment(raw: bytes, match: ByteMatch) -> Iterator[Secret
     if anchor and (b"!unsafe" in anchor[0] or _is_first_on_line(raw, line_start_offset, match.start())):
         value_start = anchor.end()
     line_indent = indent - len(raw[line_start_offset : match.start()].lstrip(b" \t-"))
-    yield from _find_secret_list_items(raw, match, name, line_indent)
     value_start = find_value_start(raw, value_start, line_indent)
     span = find_value_span(raw, value_start, indent)
     if span is None:
@@ -112,16 +110,6 @@ def _find_secrets_in_assignment(raw: bytes, match: ByteMatch) -> Iterator[Secret
     span = extend_truncated_value(raw, span)
     yield SecretMatch(span.start, span.end, infer_secret_kind(name), RANK_CONTEXT)
     yield from _find_secret_after_change_arrow(raw, span, name)
-
-
-def _find_secret_list_items(
-    raw: bytes, assignment: ByteMatch, name: str, indent: int
-) -> Iterator[SecretMatch]:
-    """Judge each item of a list by the list's name, as in a parsed document."""
-    list_start = assignment.start() + len(assignment.group().rstrip(b" \t").removesuffix(b"["))
-    for span in iter_list_item_spans(raw, list_start, indent):
-        if should_redact_value(name, decode_byte_span(raw, span.start, span.end), quoted=span.quoted):
-            yield SecretMatch(span.start, span.end, infer_secret_kind(name), RANK_CONTEXT)
 
 
 def _is_message_of_class(raw: bytes, start: int) -> bool:

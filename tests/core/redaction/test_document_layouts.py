@@ -60,9 +60,7 @@ def test_a_value_below_its_key_is_judged_as_beside_it(key, value):
     assert below.split() == beside.split()
 
 
-@pytest.mark.parametrize(
-    "row", ["  secretName: k8s-tls2", "  - db2-creds", "  # Zk8fJ2mQ9xL4", "Zk8fJ2mQ9xL4"]
-)
+@pytest.mark.parametrize("row", ["  secretName: k8s-tls2", "  - db2-creds", "Zk8fJ2mQ9xL4"])
 def test_a_row_that_is_not_the_value_of_the_key_above_stays(row):
     assert Redactor().clean_text(f"secret:\n{row}\n") == f"secret:\n{row}\n"
 

@@ -1,4 +1,4 @@
-"""A list's items are hidden in text as in the parsed document, however the list is written."""
+"""A list's items are hidden however the list is written."""
 
 import json
 
@@ -40,10 +40,19 @@ def test_each_item_is_hidden_and_the_next_list_stays(layout, name, secrets):
     "text",
     [
         "passwords:  # rotated monthly\n  - sunshine  # old\n\n  # new\n  - Zq8mango\n",
-        "passwords: &logins\n  - &first sunshine\n  - 'Zq8mango'\n",
+        "passwords: &logins\n  - &first Zq8mango\n  - 'Zq8mango'\n",
         "Passwords:\n- ask the on-call engineer\n- Zq8mango\n",
         'passwords = [\n  "sunshine", # old\n  "Zq8mango",\n]\n',
         'passwords: ["sunshine", "Zq8mango"',
+        "@@ -1,2 +1,2 @@\n passwords:\n-  - sunshine\n+  - Zq8mango\n",
+        '  ~ api_keys = [\n      - "Zq8mango1",\n      + "Zq8mango2",\n    ]\n',
+        'variable "api_keys" {\n  default = ["Zq8mango"]\n}\n',
+        'API_KEYS: list[str] = [os.environ["KEY"], "Zq8mango"]',
+        "secret:\n  # Zq8mango\n",
+        "**Passwords:**\n\n- `Zq8mango`\n",
+        "API_KEYS=(Zq8mango1 Zq8mango2)",
+        "passwords:\n  admin: Zq8mango\n",
+        "**Passwords:**\n\n1. `Zq8mango` (prod)\n",
         "export TOKEN=\\\nZq8mango\n",
         'export TOKEN="\\\r\nZq8mango"\r\n',
     ],
@@ -62,6 +71,15 @@ def test_comments_anchors_and_continued_lines_show_no_secret(text):
         "credentials:\n- name: registry\n- 'path': one\n",
         "passwords = [\n  var.first,\n  random_password.second.result,\n]\n",
         "Password:\n- must have twelve characters\n",
+        "failed to get token: [invalid_grant] expired",
+        "Rotate these passwords:\n- postgres\n- api-v2\n",
+        "Password: [Vault](https://vault.example.com/db)",
+        "security:\n- api_key:\n    - read:pets\n",
+        'password = os.environ["DB_PASSWORD"]',
+        "password:\n  type: object\n  required:\n  - key\n",
+        "if not token:\n    raise Http401Error\n",
+        '{"errors": {"password": ["empty", "too_short"]}}',
+        "users_without_password:\n  - alice\n",
         "steps:\n- password:\n- checkout\n",
     ],
 )
