@@ -1,8 +1,7 @@
 """The rule for a list or block under a secret's name, in brackets or on indented lines.
 
 Each word in it that looks like a password is hidden. An item of a setting's plain list needs less: a digit or a symbol,
-and under `passwords` not even that.
-A block ends where the next one begins, so the rule runs in linear time.
+and under `passwords` not even that. A block ends where the next one begins, so the rule runs in linear time.
 """
 
 from __future__ import annotations
@@ -26,7 +25,7 @@ from interlock.core.redaction.secret_values import should_redact_value
 from interlock.core.redaction.values import decode_byte_span, find_line_start
 
 _NAME = rf"[\w.-]*(?:{SECRET_NAME_STEMS})[\w.-]*"
-_OPENING = r"(?:[\w.\[\]]+ = )?[\w.]*[\[({]|(?:&[\w-]+)?[ \t]*(?:#[^\n]*)?\r?\n"
+_OPENING = r"(?:[\w.\[\]]+ = )?(?:\[\])?[\w.]*[\[({]|(?:&[\w-]+|[|>][-+\d]*)?[ \t]*(?:#[^\n]*)?\r?\n"
 _START_PATTERN = rf"""{_NAME}\\*["'`*]*[ \t]*(?:=>|:=|=|:\**)[ \t]*(?:{_OPENING})|variable "{_NAME}" \{{"""
 _NAME_PATTERN = re.compile(rb'(?:variable ")?([\w.-]++)')
 _MARGIN_PATTERN = re.compile(rb"(?:[ \t+~#>-]|\* |\d++\. )*+")
@@ -49,9 +48,8 @@ def find_listed_secrets(raw: bytes) -> Iterator[SecretMatch]:
             continue
         line_start = find_line_start(raw, start)
         indent = _measure_margin(raw, line_start)
-        is_setting = not raw[line_start + indent : start].strip(b"\"'*") or bool(
-            {*raw[start:end]} & {*b"=\"'"}
-        )
+        starts_line = not raw[line_start + indent : start].strip(b"\"'*")
+        is_setting = starts_line or any(sign in raw[start:end] for sign in b"=\"'{")
         for span, is_item in _iter_block_values(raw, end, next_start, indent):
             if _is_secret(name, decode_byte_span(raw, *span), is_item=is_item, is_setting=is_setting):
                 yield SecretMatch(*span, infer_secret_kind(name), RANK_CONTEXT)
@@ -59,9 +57,8 @@ def find_listed_secrets(raw: bytes) -> Iterator[SecretMatch]:
 
 def _is_secret(name: str, value: str, *, is_item: bool, is_setting: bool) -> bool:
     if is_item and is_setting:
-        is_suspect = (
-            name.lower().endswith("passwords") or guards.is_uuid(value) or guards.is_secret_looking(value)
-        )
+        holds_passwords = name.lower().endswith("passwords")
+        is_suspect = holds_passwords or guards.is_uuid(value) or guards.is_secret_looking(value)
     elif is_item or (is_setting and rate_secret_likelihood(name) is SecretLikelihood.SURE):
         is_suspect = guards.is_password_looking(value) and not guards.is_kubernetes_name(value)
     else:

@@ -50,6 +50,8 @@ def test_each_item_is_hidden_and_the_next_list_stays(layout, name, secrets):
         'API_KEYS: list[str] = [os.environ["KEY"], "Zq8mango"]',
         "secret:\n  # Zq8mango\n",
         "**Passwords:**\n\n- `Zq8mango`\n",
+        "@@ -0,0 +1,2 @@\n+password: |\n+  Zq8mango\n",
+        'Config{Passwords:[]string{"Zq8mango"}}',
         "API_KEYS=(Zq8mango1 Zq8mango2)",
         "passwords:\n  admin: Zq8mango\n",
         "**Passwords:**\n\n1. `Zq8mango` (prod)\n",
