@@ -50,35 +50,25 @@ class IncidentWorker:
         self._announcer = announcer
         self._correlator = correlator
         self._measure_question: MeasureQuestion = nullcontext
-        self._post_kind = _build_kind(
-            POST_JOB_KIND, self._process_post_job, self._note_given_up_job, at_once=4
-        )
-        self._split_kind = _build_kind(SPLIT_JOB_KIND, self._process_split_job, self._note_given_up_job)
-        self._group_end_kind = _build_kind(GROUP_END_JOB_KIND, end_silent_group, lambda *_: None)
-        self._incident_kind = replace(
-            _build_kind(INCIDENT_JOB_KIND, self._process_incident_job, self._give_up_triage),
-            at_once=MODEL_JOBS_AT_ONCE,
-            max_waiting=MAX_WAITING_MODEL_JOBS,
-            calls_model=True,
+        triage_kind = _build_kind(INCIDENT_JOB_KIND, self._process_incident_job, self._give_up_triage)
+        self._kinds = (
+            _build_kind(POST_JOB_KIND, self._process_post_job, self._note_given_up_job, at_once=4),
+            _build_kind(SPLIT_JOB_KIND, self._process_split_job, self._note_given_up_job),
+            _build_kind(GROUP_END_JOB_KIND, end_silent_group, lambda *_: None),
+            replace(
+                triage_kind, at_once=MODEL_JOBS_AT_ONCE, max_waiting=MAX_WAITING_MODEL_JOBS, calls_model=True
+            ),
         )
 
     def join_queue(self, queue: WorkQueue) -> None:
         self._measure_question = queue.measure_question
-        for kind in (self._post_kind, self._split_kind, self._group_end_kind, self._incident_kind):
+        for kind in self._kinds:
             queue.jobs.register_kind(kind)
 
-    def run_next_due_job(self) -> bool:
-        """Process one incident in this thread. Return whether one was due."""
-        return run_next_job(self._incident_kind, self._incidents.store, self._incidents.clock)
-
-    def run_next_post_job(self) -> bool:
-        return run_next_job(self._post_kind, self._incidents.store, self._incidents.clock)
-
-    def run_next_split_job(self) -> bool:
-        return run_next_job(self._split_kind, self._incidents.store, self._incidents.clock)
-
-    def run_next_group_end_job(self) -> bool:
-        return run_next_job(self._group_end_kind, self._incidents.store, self._incidents.clock)
+    def run_next_due_job(self, kind_name: str = INCIDENT_JOB_KIND) -> bool:
+        """Run one job of a kind in this thread. Return whether one was due."""
+        [kind] = (kind for kind in self._kinds if kind.name == kind_name)
+        return run_next_job(kind, self._incidents.store, self._incidents.clock)
 
     def _process_post_job(self, incident_id: str, _job: Job, jobs: JobQueue) -> None:
         if self._announcer:

@@ -111,12 +111,8 @@ class LastSignIns:
                 signin.update().where(is_older_row, lacks_id_token).values(groups=[], at=issued_at)
             )
 
-    def find_by_email(self, email: str) -> SignIn | None:
-        """Return the latest sign-in of the last 30 days with this verified e-mail address, or None."""
-        return self.find_by_emails([email]).get(email.lower())
-
     def find_by_emails(self, emails: Iterable[str]) -> dict[str, SignIn]:
-        """Do the same for a channel's members. The keys are in lower case."""
+        """Return the latest sign-in of the last 30 days for each verified address, in lower case."""
         addresses = [email.lower() for email in emails if email]
         is_recent = signin.c.at >= (self._clock.now() - SIGNIN_TTL).isoformat()
         query = select(signin).where(signin.c.verified, is_recent).order_by(signin.c.at)
@@ -129,7 +125,7 @@ class LastSignIns:
         return signin_by_address
 
     def find_mismatch(self, email: str) -> SignInMismatch:
-        """Say why `find_by_email` finds nobody with this address."""
+        """Say why `find_by_emails` finds nobody with this address."""
         # An access token leaves a row without a name, and never verifies an address.
         has_id_token = signin.c.name.is_not(None) | signin.c.verified
         query = select(signin.c.verified).where(signin.c.address == email.lower(), has_id_token)

@@ -9,6 +9,7 @@ from typing import Any
 from interlock.agent.incidents.announcer import GROUPING_DELAY
 from interlock.agent.incidents.client import IncidentClient
 from interlock.agent.incidents.incident import Incident
+from interlock.agent.incidents.jobs import POST_JOB_KIND
 from interlock.agent.incidents.worker import IncidentWorker
 from interlock.agent.intake.alerts.alert import extract_alerts
 from interlock.agent.runtime import Runtime
@@ -40,7 +41,7 @@ def pass_grouping_delay(client: IncidentClient) -> None:
 
 
 def post_due_incidents(worker: IncidentWorker) -> None:
-    while worker.run_next_post_job():
+    while worker.run_next_due_job(POST_JOB_KIND):
         pass
 
 

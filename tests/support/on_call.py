@@ -14,6 +14,7 @@ from urllib.parse import parse_qsl
 from interlock.agent.changes.advice.prompts import ADVICE_PROMPT
 from interlock.agent.changes.follow_up.worker import FollowUpWorker
 from interlock.agent.incidents.client import IncidentClient
+from interlock.agent.incidents.jobs import POST_JOB_KIND
 from interlock.agent.runtime import open_runtime
 from interlock.agent.turn.addressee import ADDRESSEE_PROMPT
 from interlock.approvals.state.decisions import Approver
@@ -150,7 +151,7 @@ class Shift:
         """Fire an alert and triage it. `meanwhile` runs while the post still says that Interlock is looking."""
 
         def join_thread():
-            while self._incidents.run_next_post_job():
+            while self._incidents.run_next_due_job(POST_JOB_KIND):
                 pass
             posts = [post for post in self.list_messages("COPS") if "thread_ts" not in post]
             self.root = posts[-1]["ts"]

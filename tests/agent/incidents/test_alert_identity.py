@@ -7,6 +7,7 @@ import pytest
 
 from interlock.agent.incidents.client import IncidentClient
 from interlock.agent.incidents.incident import UNCONFIRMED_END_NOTE
+from interlock.agent.incidents.jobs import GROUP_END_JOB_KIND
 from interlock.core.clock import FixedClock
 from interlock.surfaces.alerts.background import create_incident_worker
 from interlock.surfaces.alerts.payloads import parse_webhook_alerts
@@ -54,7 +55,7 @@ def test_the_incident_outlasts_its_listed_alerts(client, fields):
 
 def pass_hours(runtime, client, hours):
     client.incidents.clock = FixedClock(client.incidents.clock.now() + timedelta(hours=hours))
-    create_incident_worker(runtime, client).run_next_group_end_job()
+    create_incident_worker(runtime, client).run_next_due_job(GROUP_END_JOB_KIND)
     (summary,) = client.incidents.list()
     return client.incidents.get(summary.id)
 

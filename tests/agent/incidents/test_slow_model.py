@@ -9,6 +9,7 @@ import pytest
 
 from evals.scripted import Says, ScriptedModel
 from interlock.agent.incidents.client import IncidentClient
+from interlock.agent.incidents.jobs import POST_JOB_KIND
 from interlock.agent.incidents.triage import IncidentTriage
 from interlock.agent.incidents.worker import IncidentWorker
 from interlock.agent.intake.alerts.alert import extract_alerts
@@ -89,6 +90,6 @@ def test_the_thread_begins_while_the_model_sends_nothing(tmp_path, indexed):
             queue.wait_for_drain()
         finally:
             queue.stop()
-        worker.run_next_post_job()
+        worker.run_next_due_job(POST_JOB_KIND)
     [[notice, _answer]] = chat.messages.values()
     assert "Looking into it." in notice

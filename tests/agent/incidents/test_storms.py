@@ -4,11 +4,13 @@ import random
 import time
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager
+from functools import partial
 
 import pytest
 
 from interlock.agent.incidents.causes import find_alert_cause
 from interlock.agent.incidents.client import IncidentClient
+from interlock.agent.incidents.jobs import INCIDENT_JOB_KIND, POST_JOB_KIND, SPLIT_JOB_KIND
 from interlock.agent.intake.alerts.alert import extract_alerts
 from interlock.agent.runtime import open_runtime
 from interlock.core.messaging.inbox import Inbox, NewDelivery
@@ -228,7 +230,7 @@ def test_another_cause_gets_its_thread_while_the_first_triage_runs(replay, tmp_p
             kinds=["incident"]
         )
         assert receive_alert(client, build_alert("KubePodNotReady", "catalog", "search")) == first_id
-        assert worker.run_next_split_job()
+        assert worker.run_next_due_job(SPLIT_JOB_KIND)
         pass_grouping_delay(client)
         post_due_incidents(worker)
         assert list_alerted_namespaces(client) == [["catalog"], ["core"]]
@@ -247,7 +249,10 @@ def test_two_replicas_that_run_all_jobs_at_once_end_with_one_finding_a_cause(
         runners = []
         for _replica in range(2):
             worker = create_incident_worker(client._runtime, client, chat)
-            runners += [worker.run_next_post_job, worker.run_next_split_job, *[worker.run_next_due_job] * 2]
+            runners += [
+                partial(worker.run_next_due_job, kind)
+                for kind in (POST_JOB_KIND, SPLIT_JOB_KIND, INCIDENT_JOB_KIND, INCIDENT_JOB_KIND)
+            ]
         for sent_alert in alerts:
             receive_alert(client, sent_alert)
         while sum(pool.map(lambda run_next_job: run_next_job(), runners)):

@@ -11,7 +11,7 @@ from evals.scripted import Says, ScriptedModel
 from interlock.agent.incidents.answers import ANSWER_NOT_STORED_MESSAGE
 from interlock.agent.incidents.client import IncidentClient
 from interlock.agent.incidents.incident import Incident
-from interlock.agent.incidents.jobs import INCIDENT_JOB_KIND
+from interlock.agent.incidents.jobs import INCIDENT_JOB_KIND, POST_JOB_KIND
 from interlock.agent.incidents.next_step import NO_CLUSTER_STEP
 from interlock.agent.incidents.thread import HIDDEN_ANSWER_MESSAGE
 from interlock.agent.incidents.triage import NO_SUMMARY_TEXT, IncidentTriage, LeaseLost
@@ -72,7 +72,7 @@ def test_an_alert_is_posted_before_any_read_and_its_answer_takes_that_place(
 ) -> None:
     id = bring(client, alert())
     worker = create_incident_worker(runtime, client, chat)
-    assert worker.run_next_post_job()
+    assert worker.run_next_due_job(POST_JOB_KIND)
     assert chat.messages and not runtime.audit.of_kind("tool.intent", after=0)
     worked(worker, client, id)
     ((looking, found),) = chat.messages.values()
@@ -171,7 +171,7 @@ def test_a_first_message_whose_answer_was_lost_does_not_keep_its_old_words(
 ) -> None:
     id = bring(client, alert())
     chat.loses_answers = True
-    assert create_incident_worker(runtime, client, chat).run_next_post_job()
+    assert create_incident_worker(runtime, client, chat).run_next_due_job(POST_JOB_KIND)
     incident = worked(create_incident_worker(runtime, client, chat), client, id)
     assert incident.triages == 1, "the triage goes on while the chat is away"
     chat.loses_answers = False

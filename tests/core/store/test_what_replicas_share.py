@@ -39,7 +39,7 @@ def test_an_older_token_does_not_bring_a_group_back(either_store: Store) -> None
     signins = LastSignIns(either_store, SystemClock())
     for each in (claims(600, "sre"), claims(60, "dev"), claims(600, "sre")):
         signins.record_signin(each)
-    assert signins.find_by_email("ANA@corp.example") == SignIn("oidc:ana", ("dev",))
+    assert signins.find_by_emails(["ANA@corp.example"])["ana@corp.example"] == SignIn("oidc:ana", ("dev",))
 
 
 def test_a_person_who_is_erased_leaves_no_address_and_no_share(either_store: Store) -> None:
@@ -54,7 +54,10 @@ def test_a_person_who_is_erased_leaves_no_address_and_no_share(either_store: Sto
         share_conversation_up_to_turn(connection, "cv_1", number)
     assert get_last_shared_turn(either_store, "cv_1") == number
     Retention(either_store, SystemClock()).erase_person_data(ANA.id)
-    assert (signins.find_by_email("ana@corp.example"), get_last_shared_turn(either_store, "cv_1")) == (
+    assert (
+        signins.find_by_emails(["ana@corp.example"]).get("ana@corp.example"),
+        get_last_shared_turn(either_store, "cv_1"),
+    ) == (
         None,
         0,
     )

@@ -7,6 +7,7 @@ import pytest
 
 from interlock.agent.answers.stored import parse_stored_answer
 from interlock.agent.incidents.client import IncidentClient
+from interlock.agent.incidents.jobs import POST_JOB_KIND
 from interlock.agent.incidents.settings import AlertsSettings
 from interlock.agent.intake.alerts.alert import extract_alerts
 from interlock.agent.setup.doctor.audiences import check_declared_audiences
@@ -67,7 +68,9 @@ def mask_ids_and_times(texts):
 def announce_alert(team, new_alert):
     client = IncidentClient(team.runtime)
     client.receive_alerts(extract_alerts(webhook(new_alert))[0].members, Principal("svc:am", kind="service"))
-    create_incident_worker(team.runtime, client, open_slack_poster(team.runtime)).run_next_post_job()
+    create_incident_worker(team.runtime, client, open_slack_poster(team.runtime)).run_next_due_job(
+        POST_JOB_KIND
+    )
     team.root = team.slack.messages[0]["ts"]
 
 

@@ -3,6 +3,7 @@
 import pytest
 
 from interlock.agent.incidents.client import IncidentClient
+from interlock.agent.incidents.jobs import POST_JOB_KIND
 from interlock.agent.incidents.store import MERGED_STATE
 from interlock.agent.intake.alerts.alert import extract_alerts
 from interlock.agent.intake.model import Question
@@ -31,7 +32,7 @@ def announce_incident(team, namespace):
     worker = create_incident_worker(team.runtime, client, poster, can_channel_see=lambda *_: True)
     alerts = extract_alerts(webhook(alert("WebDown", labels={"namespace": namespace})))[0].members
     intake = client.receive_alerts(alerts, Principal("svc:am", kind="service"))
-    worker.run_next_post_job()
+    worker.run_next_due_job(POST_JOB_KIND)
     team.root = team.slack.messages[0]["ts"]
     return client.incidents, intake.incidents[0], worker
 

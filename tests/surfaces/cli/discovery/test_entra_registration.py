@@ -48,5 +48,7 @@ def test_only_a_registered_and_verified_address_is_known_in_slack(serve):
                         provider.claims |= {**PERSON, "xms_edov": flag}
                         sign_in(service)
                         is_known = is_verified and "xms_edov" in provider.optional_claims
-                        assert bool(signins.find_by_email(PERSON["email"])) == is_known
-            assert signins.find_by_email(PERSON["email"]).groups == tuple(ENTRA.claims["groups"])
+                        assert bool(signins.find_by_emails([PERSON["email"]])) == is_known
+            assert signins.find_by_emails([PERSON["email"]])[PERSON["email"].lower()].groups == tuple(
+                ENTRA.claims["groups"]
+            )
