@@ -4,13 +4,14 @@ from __future__ import annotations
 
 import secrets
 import time
-from contextlib import closing, contextmanager
+from contextlib import closing, contextmanager, suppress
 from dataclasses import dataclass
 from typing import Any
 
 from starlette.testclient import TestClient
 
 from interlock.approvals.bootstrap import Approvals, open_approval_services
+from interlock.approvals.state.states import TransitionNotAllowed
 from interlock.core.audit import AuditLog
 from interlock.core.clock import SystemClock
 from interlock.core.redaction import Redactor
@@ -50,7 +51,8 @@ class Split:
         with self.chat.client(headers=headers) as client:
             name = client.post(CHANGES, json=ASKED).json()["id"]
             assert self.approvals.workflow is not None
-            self.approvals.workflow.create_proposal(name)
+            with suppress(TransitionNotAllowed):  # The service's worker can be first.
+                self.approvals.workflow.create_proposal(name)
             return dict(client.get(f"{CHANGES}/{name}").json())
 
     def approve(self, change: dict[str, Any], headers: dict[str, str]) -> Any:

@@ -7,7 +7,7 @@ host names, because a browser sends a cookie to every port of a host.
 import secrets
 import threading
 import time
-from contextlib import ExitStack, closing, contextmanager
+from contextlib import ExitStack, closing, contextmanager, suppress
 from dataclasses import dataclass, field
 
 import httpx
@@ -15,6 +15,7 @@ import uvicorn
 
 from interlock.agent.runtime import Runtime, open_runtime
 from interlock.approvals.bootstrap import Approvals, open_approval_services
+from interlock.approvals.state.states import TransitionNotAllowed
 from interlock.core.audit import AuditLog
 from interlock.core.clock import SystemClock
 from interlock.core.identity import Principal
@@ -67,7 +68,8 @@ class SplitInstallation:
         requester = Principal(f"oidc:{name}", groups=(GROUPS[name],))
         client = self.runtime.approvals.change_client
         change = client.request_change(requester, "annotate", ARGS | args, reason=reason)
-        self.approvals.workflow.create_proposal(change.id)
+        with suppress(TransitionNotAllowed):  # The service's worker can be first.
+            self.approvals.workflow.create_proposal(change.id)
         return client.get(requester, change.id)
 
 
