@@ -325,7 +325,7 @@ def forget_earlier_authors(stack: ExitStack) -> None:
 
 
 def let_anybody_withdraw(stack: ExitStack) -> None:
-    _set(stack, ChangeClient, "is_change_author", lambda *_: True)
+    _set(stack, ChangeClient, "_has_asked_for", lambda *_: True)
 
 
 def ignore_late_withdrawal(stack: ExitStack) -> None:
