@@ -32,7 +32,7 @@ def test_nothing_that_happens_in_any_order_breaks_what_must_hold_on_postgresql(
 
 
 @pytest.mark.system
-@pytest.mark.parametrize("name", ["quorum", pytest.param("stale", marks=pytest.mark.prove)])
+@pytest.mark.parametrize("name", ["quorum", "author", pytest.param("stale", marks=pytest.mark.prove)])
 def test_the_machine_finds_a_gate_with_a_fault(name: str, tmp_path: Path) -> None:
     _, seen = found(name, tmp_path, number=1, most=2_000)
     assert seen, BUGS[name][0]
