@@ -9,8 +9,8 @@ from interlock.core.redaction.argv import CLIENT_NAMES
 from interlock.core.redaction.names import SECRET_NAME_STEMS
 
 _NAMED_RULE_IDS = (
-    "aligned-column", "argument", "csv-column", "erlang-term", "flag", "label", "named-list", "named-value",
-    "sentence", "spaced-setting",
+    "aligned-column", "argument", "csv-column", "erlang-term", "flag", "label", "named-comment", "named-list",
+    "named-table", "named-value", "sentence", "spaced-setting",
 )  # fmt: skip
 GATES_BY_RULE_ID = {
     **dict.fromkeys(_NAMED_RULE_IDS, f"(?i:{SECRET_NAME_STEMS})".encode()),

@@ -1,4 +1,4 @@
-"""Finds the start and end of the value after a key, without a parser.
+"""Finds a key's name, and the start and end of its value, without a parser.
 
 It handles quotes, escapes, YAML blocks and log fields. Offsets count bytes. It never reads further than the
 value itself, so a caller that skips the redacted text runs in linear time.
@@ -8,6 +8,8 @@ from __future__ import annotations
 
 import re
 from typing import NamedTuple
+
+from interlock.core.redaction.names import SecretLikelihood, rate_secret_likelihood
 
 # These use Python's own engine: a call costs a tenth of an RE2 call, and their backtracking is bounded by a
 # constant.
@@ -28,6 +30,7 @@ _BLOCK_TAG_PATTERN = re.compile(rb"(?:[&!][\w!-]++ ++){1,2}(?=[|>][-+0-9]{0,2}[ 
 _NESTED_ENTRY_PATTERN = re.compile(
     rb"""[#{\[]|[-?]\s|(?:"[^"\n]*+"|'[^'\n]*+'|[^\s:"'][^\n:]*+(?::[^\s:]++)*+) ?:(?:\s|$)"""
 )
+_NAME_CHARS = frozenset(b"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_.-")
 _MAX_VALUE_BYTES = 65_536
 # enough to classify a value; `extend_truncated_value` reads the rest, and only for secrets.
 _READ_WINDOW_SIZES = (
@@ -45,6 +48,31 @@ class ValueSpan(NamedTuple):
     block: bool = False
     truncated: bool = False
     """Whether the value continues beyond the bytes that were read."""
+
+
+def read_assignment_name(raw: bytes, start: int, end: int) -> tuple[str, int]:
+    """Return the assigned name without its quote, and the offset at which it ends.
+
+    The previous word is included if the two words together name a secret, as in `secret access key:`.
+    """
+    name_start = max(start, end - 400)
+    name_end = name_start
+    while name_end < end and raw[name_end] in _NAME_CHARS:
+        name_end += 1
+    if raw[start - 1 : start + 1] in (b"\\n", b"\\t", b"\\r"):
+        name_start = start + 1
+    name = decode_byte_span(raw, name_start, name_end)
+    if start and raw[start - 1] in b" ":
+        previous_word = decode_byte_span(raw, max(0, start - 24), start - 1).replace("\n", " ").split(" ")[-1]
+        previous_word = previous_word.lstrip("*\"'")
+        two_word_name = f"{previous_word}_{name}"
+        if (
+            previous_word.isalpha()
+            and rate_secret_likelihood(name) < SecretLikelihood.SURE
+            and rate_secret_likelihood(two_word_name) is SecretLikelihood.SURE
+        ):
+            return two_word_name, name_end
+    return name, name_end
 
 
 def find_value_span(raw: bytes, pos: int, indent: int = 0) -> ValueSpan | None:

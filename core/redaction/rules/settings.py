@@ -32,6 +32,7 @@ from interlock.core.redaction.values import (
     find_line_start,
     find_value_span,
     find_value_start,
+    read_assignment_name,
 )
 
 _SECRET_NAME_PATTERN = rf"[\w.-]*(?:{SECRET_NAME_STEMS})[\w.-]*"
@@ -47,10 +48,11 @@ _PROGRAM_PATTERN = re.compile(r"[a-z./][a-z0-9_./-]{1,60}")
 _OPTION_PATTERN = re.compile(r"--?[A-Za-z][\w-]*(?:=.*)?")
 _FUNCTION_CALL_PATTERN = re.compile(rb'(?:[a-z][a-z0-9_]{1,30}\()+"')
 _ARGUMENT_VALUE_PATTERN = re.compile(rb"""(?:--[\w-]{1,60}=)?["']?([^\s"']+)""")
+_CONTINUED_VALUE_PATTERN = re.compile(rb"""(?<=\\)\r?\n([^\s"']++)""")
+"""After a backslash, a shell joins the next line to the value."""
 _ADVICE_PATTERN = re.compile(rb"[a-z]{3} the [a-z]")
 """A short verb and its object, as in `Password: see the vault`."""
 _CLASS_MESSAGE_PATTERN = re.compile(rb"(?:[a-z]++\.)*+((?:[A-Z][a-z]++){2,}+): [\w-]++ [a-z]")
-_NAME_CHARS = frozenset(b"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_.-")
 
 
 def find_assigned_secrets(raw: bytes) -> Iterator[SecretMatch]:
@@ -68,7 +70,7 @@ def find_assigned_secrets(raw: bytes) -> Iterator[SecretMatch]:
 
 
 def _find_secrets_in_assignment(raw: bytes, match: ByteMatch) -> Iterator[SecretMatch]:
-    name, name_end = _read_assignment_name(raw, match.start(), match.end())
+    name, name_end = read_assignment_name(raw, match.start(), match.end())
     if not may_name_secret(name) or _is_message_of_class(raw, match.start()):
         return
     line_start_offset = find_line_start(raw, match.start())
@@ -110,6 +112,9 @@ def _find_secrets_in_assignment(raw: bytes, match: ByteMatch) -> Iterator[Secret
     span = extend_truncated_value(raw, span)
     yield SecretMatch(span.start, span.end, infer_secret_kind(name), RANK_CONTEXT)
     yield from _find_secret_after_change_arrow(raw, span, name)
+    while continuation := _CONTINUED_VALUE_PATTERN.match(raw, span.end):
+        span = ValueSpan(*continuation.span(1))
+        yield SecretMatch(span.start, span.end, infer_secret_kind(name), RANK_CONTEXT)
 
 
 def _is_message_of_class(raw: bytes, start: int) -> bool:
@@ -150,30 +155,6 @@ def _find_fallback_secrets(raw: bytes, start: int, name: str) -> Iterator[Secret
     fallback = _FALLBACK_PATTERN.match(raw, start, start + 400)
     if fallback and guards.is_random_looking(decode_byte_span(raw, *fallback.span(1))):
         yield SecretMatch(*fallback.span(1), infer_secret_kind(name), RANK_CONTEXT)
-
-
-def _read_assignment_name(raw: bytes, start: int, end: int) -> tuple[str, int]:
-    """Return the assigned name without its quote, and the offset at which it ends.
-
-    The previous word is included if the two words together name a secret, as in `secret access key:`.
-    """
-    name_start = max(start, end - 400)
-    name_end = name_start
-    while name_end < end and raw[name_end] in _NAME_CHARS:
-        name_end += 1
-    if raw[start - 1 : start + 1] in (b"\\n", b"\\t", b"\\r"):
-        name_start = start + 1
-    name = decode_byte_span(raw, name_start, name_end)
-    if start and raw[start - 1] in b" ":
-        previous_word = decode_byte_span(raw, max(0, start - 24), start - 1).replace("\n", " ").split(" ")[-1]
-        two_word_name = f"{previous_word}_{name}"
-        if (
-            previous_word.isalpha()
-            and rate_secret_likelihood(name) < SecretLikelihood.SURE
-            and rate_secret_likelihood(two_word_name) is SecretLikelihood.SURE
-        ):
-            return two_word_name, name_end
-    return name, name_end
 
 
 def _is_first_on_line(raw: bytes, line_start_offset: int, name_start: int) -> bool:

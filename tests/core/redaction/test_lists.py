@@ -21,6 +21,14 @@ LAYOUTS = {
     "HCL": lambda document: "".join(
         f"{key} = {json.dumps(value, indent=2)}\n" for key, value in document["app"].items()
     ),
+    "TOML tables": lambda document: "".join(
+        f"[app.{key}]\n" + "".join(f'user{number} = "{item}"\n' for number, item in enumerate(items))
+        for key, items in document["app"].items()
+    ),
+    "Go's maps": lambda document: " ".join(
+        f"{key}:map[{' '.join(f'user{number}:{item}' for number, item in enumerate(items))}]"
+        for key, items in document["app"].items()
+    ),
 }
 NAMES = ("passwords", "password", "api_keys", "adminPasswords", "ACCESS_TOKEN")
 SECRETS = st.from_regex(r"Zq[1-9][a-z]{3}[1-9][A-Z][a-z]{2}[1-9][A-Z]", fullmatch=True)
@@ -36,9 +44,30 @@ def test_each_item_is_hidden_and_the_next_list_stays(layout, name, secrets):
     assert Redactor().clean_text(redacted) == redacted
 
 
+@pytest.mark.parametrize("prefix", ["2027-01-08T10:00:{}Z ", "values.yaml:{}:", "web-1  | ", "{:6}\t"])
+@pytest.mark.parametrize("layout", ["YAML", "indented JSON", "HCL"])
+@given(name=st.sampled_from(NAMES), secrets=st.lists(SECRETS, min_size=1, max_size=5))
+def test_a_prefix_on_each_line_changes_nothing(prefix, layout, name, secrets):
+    def add_prefixes(text):
+        return "".join(prefix.format(number) + line for number, line in enumerate(text.splitlines(True), 7))
+
+    text = LAYOUTS[layout]({"app": {name: secrets, "zones": ["North2027", "South2027"]}})
+    redactor = Redactor()
+    assert redactor.clean_text(add_prefixes(text)) == add_prefixes(redactor.clean_text(text))
+
+
 @pytest.mark.parametrize(
     "text",
     [
+        "API keys:\n- Zq8mango\n",
+        "**API Keys:**\n\n- `Zq8mango`\n",
+        "[passwords]\r\nadmin=Zq8mango\r\n",
+        "{User:ana Passwords:map[admin:Zq8mango other:Zq8mango]}",
+        "secrets:\n  stripe: Zq8mango4Xw9Kp\n",
+        "password: ${NEW}  # was Zq8mango.\n",
+        "  token = var.token // old: Zq8mango\n",
+        "api_keys:  # Zq8mango\n- first  # old=Zq8mango\n",
+        "export TOKEN=Zq8mango\\\nZq8mango\\\r\nsunshine\n",
         "passwords:  # rotated monthly\n  - sunshine  # old\n\n  # new\n  - Zq8mango\n",
         "passwords: &logins\n  - &first Zq8mango\n  - 'Zq8mango'\n",
         "Passwords:\n- ask the on-call engineer\n- Zq8mango\n",
@@ -68,6 +97,9 @@ def test_comments_anchors_and_continued_lines_show_no_secret(text):
 @pytest.mark.parametrize(
     "text",
     [
+        "[credential]\nhelper = store\n[user]\nname = Build2027\n",
+        "password: ${NEW}  # IMPORTANT! See INC0012345 and https://wiki.example.com/d/Xk9mPq2vLw7R\n",
+        "max_tokens: 4096  # for Model2027\n",
         "imagePullSecrets:\n- regcred\n",
         "secrets:\n  - db_password\n  - api_key\n",
         "credentials:\n- name: registry\n- 'path': one\n",
@@ -91,7 +123,21 @@ def test_names_code_and_sentences_in_a_list_stay(text):
 
 @pytest.mark.parametrize(
     "part",
-    ["token: [a,", 'token: ["', "- a # token:\n", "- 'token:'\n", "token:\n", '"token: [",', "token: [ #\n"],
+    [
+        "token: [a,",
+        'token: ["',
+        "- a # token:\n",
+        "- 'token:'\n",
+        "token:\n",
+        '"token: [",',
+        "token: [ #\n",
+        "\n[token]\n",
+        "\ntoken: a # b",
+        "a.",
+        " # a.",
+        "\n1 token:\n1  - a",
+        "token=a1\\\n",
+    ],
 )
 def test_lists_cost_linear_time(part):
     assert_linear_cost(lambda count: Redactor().clean_text("token: [" + part * count), 8_000)
