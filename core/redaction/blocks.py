@@ -13,7 +13,12 @@ _MARGIN_PATTERN = re.compile(rb"(?:[ \t+~#>-]|\* |\d++\. )*+")
 """Indentation, with the signs of a diff, a comment and a bullet."""
 _PREFIX_PART_PATTERN = re.compile(rb"(?P<number> *+\d++)|(?P<separator>[:-])|.")
 """From line to line, a prefix changes its numbers, and grep also changes its separator."""
-_TABLE_LINE_PATTERN = re.compile(rb"[ \t+-]*+(?!\[|```)(?P<entry>[^\n]*+)\n?")
+_TABLE_LINE_PATTERN = re.compile(
+    rb"""[ \t+-]*+(?=[\r\n#;"'\]]|[\w.-]++(?: *+=|:? ?\S*+\r?$)|(?<=  )[^\[]|\[["'])(?P<entry>[^\n]*+)\n?""",
+    re.MULTILINE,
+)
+"""An entry, a comment, a blank line or the rest of a value."""
+_OPEN_BRACKET_PATTERN = re.compile(rb"(?<=[\[({])[ \t]*+\r?\n")
 
 
 class KeyMargin(NamedTuple):
@@ -42,13 +47,17 @@ def find_key_margin(raw: bytes, key_start: int, key_end: int) -> KeyMargin:
 
 
 def iter_block_lines(raw: bytes, start: int, end: int, key_margin: KeyMargin) -> Iterator[tuple[int, int]]:
-    """Yield the rest of the key's line, and each line with a wider margin, without that margin."""
+    """Yield the rest of the key's line, and each line with a wider margin, without that margin.
+
+    After a bracket that ends the key's line, the key's own margin is wide enough.
+    """
+    min_margin = key_margin.indent + (_OPEN_BRACKET_PATTERN.match(raw, start) is None)
     while start < end:
         line_end = raw.find(b"\n", start, end) + 1 or end
         if raw.endswith(b"\n", 0, start):
             start = _skip_prefix(raw, start, key_margin.prefix) or start
             margin = _measure_margin(raw, start)
-            if margin <= key_margin.indent and raw[start + margin : line_end].strip():
+            if margin < min_margin and raw[start + margin : line_end].strip():
                 return
             start += margin
         yield start, line_end
@@ -56,7 +65,7 @@ def iter_block_lines(raw: bytes, start: int, end: int, key_margin: KeyMargin) ->
 
 
 def iter_table_lines(raw: bytes, start: int) -> Iterator[tuple[int, int]]:
-    """Yield each line before the next table's header or the end of a code block, without its margin."""
+    """Yield each line of the table, without its margin."""
     while start < len(raw) and (line := _TABLE_LINE_PATTERN.match(raw, start)):
         yield line.span("entry")
         start = line.end()

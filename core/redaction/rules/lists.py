@@ -1,13 +1,13 @@
 """The rule for what stands under a secret's name: a list, a block, a table of TOML or INI, or a comment.
 
 Each word there that looks like a password is hidden. An item of a setting's plain list needs less: a digit or a symbol,
-and under `passwords` not even that. A block ends where the next one begins, so the rule runs in linear time.
+and under `passwords` not even that. An inner block ends where the next one begins, so the rule runs in linear time.
 """
 
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator
+from collections.abc import Generator, Iterator
 from itertools import chain, pairwise
 
 from interlock.core.redaction import guards
@@ -32,8 +32,8 @@ _KEY = rf"""{_NAME}\\*["'`*]*[ \t]*(?:=>|:=|=|:\**)[ \t]*"""
 _OPENING = r"(?:[\w.\[\]]+ = )?(?:\[\])?[\w.]*[\[({]|(?:&[\w-]+|[|>][-+\d]*)?[ \t]*(?:#[^\n]*)?\r?\n"
 _START_PATTERN = rf'{_KEY}(?:{_OPENING})|variable "{_NAME}" \{{'
 _VARIABLE = b'variable "'
-_TABLE_PATTERN = rf"(?m)^[ \t+-]*\[\[?({_NAME})\]\]?[ \t]*(?:#[^\n]*)?\r?\n"
-_COMMENT_PATTERN = rf"{_KEY}(?:\S+[ \t]+){{0,6}}?(?:#|//)([^\n]*)"
+_TABLE_PATTERN = rf"(?m)^[ \t+-]*\[\[?({_NAME})\]\]?[ \t]*(?:[#;][^\n]*)?\r?\n"
+_COMMENT_PATTERN = rf"{_KEY}(?:\S+[ \t]+){{0,6}}?(?:[#;]|/[/*])([^\n]*)"
 _TOKEN_PATTERN = re.compile(
     rb"""(?P<open>[\[({])|(?P<close>[\])}])|\\[nrt]|(?<!\w)(?:\#|//)(?P<comment>[^\n]*+)"""
     rb"""|(?:b?(?P<quote>\\{0,7}+["'`])(?P<text>(?:(?!(?P=quote))\\?[^\n]){0,4096}+)(?P=quote)"""
@@ -43,21 +43,26 @@ _JOINED_KEY_PATTERN = re.compile(rb"[\w.-]++[:=](?=[^=/])")
 """A key with no space before its value, as in `admin=value` and Go's `map[admin:value]`."""
 _COMMENT_WORD_PATTERN = re.compile(rb"""[^\s,;:="'`()]++(?<!\.)|[^\s,;:="'`().]++""")
 _SETTING_SIGN_PATTERN = re.compile(rb"""[="'{]|map\[""")
+_PLURAL_PATTERN = re.compile(r"(secret|token)s", re.IGNORECASE)
 _ITEM_END_PATTERN = re.compile(rb"[ \t]*+(?:[,#\r\n]|\\n|\](?!\()|\Z)")
 
 
 def find_listed_secrets(raw: bytes) -> Iterator[SecretMatch]:
     """Find the secrets in each list and block whose name may be that of a secret."""
     starts = (match.span() for match in compile_re2_pattern(_START_PATTERN, ignore_case=True).finditer(raw))
+    outer_end = 0
     for (start, end), (next_start, _) in pairwise(chain(starts, [(len(raw), len(raw))])):
         name_start = start + len(_VARIABLE) * raw.startswith(_VARIABLE, start)
-        name, _ = read_assignment_name(raw, name_start, min(end, name_start + 400))
-        if may_name_secret(name):
-            margin = find_key_margin(raw, start, end)
-            is_setting = margin.starts_line or _SETTING_SIGN_PATTERN.search(raw, start, end) is not None
-            yield from _find_block_secrets(
-                raw, name, end, iter_block_lines(raw, end, next_start, margin), is_setting=is_setting
-            )
+        name, name_end = read_assignment_name(raw, name_start, min(end, name_start + 400))
+        if not may_name_secret(name):
+            continue
+        margin = find_key_margin(raw, min(start, name_end - len(name)), end)
+        is_setting = margin.starts_line or _SETTING_SIGN_PATTERN.search(raw, start, end) is not None
+        is_outer = start >= outer_end and _holds_secrets(name)
+        lines = iter_block_lines(raw, end, len(raw) if is_outer else next_start, margin)
+        block_end = yield from _find_block_secrets(raw, name, end, lines, is_setting=is_setting)
+        if is_outer:
+            outer_end = block_end
 
 
 def find_table_secrets(raw: bytes) -> Iterator[SecretMatch]:
@@ -82,14 +87,18 @@ def find_commented_secrets(raw: bytes) -> Iterator[SecretMatch]:
 
 
 def _holds_secrets(name: str) -> bool:
-    """Return whether the name is surely that of a secret, or is a plural such as `secrets` or `tokens`."""
-    needed = SecretLikelihood.MAYBE if name.lower().endswith("s") else SecretLikelihood.SURE
-    return rate_secret_likelihood(name) >= needed
+    return rate_secret_likelihood(_make_singular(name)) is SecretLikelihood.SURE
+
+
+def _make_singular(name: str) -> str:
+    return _PLURAL_PATTERN.sub(r"\1", name)
 
 
 def _find_block_secrets(
     raw: bytes, name: str, start: int, lines: Iterator[Span], *, is_setting: bool
-) -> Iterator[SecretMatch]:
+) -> Generator[SecretMatch, None, int]:
+    """Yield the secrets of one block, and return where it ends."""
+    line_end = start
     has_brackets = not raw.endswith(b"\n", 0, start)
     depth = int(has_brackets)
     is_list = not has_brackets or (raw[start - 1] == ord("[") and not raw[start - 2 : start - 1].isalnum())
@@ -98,26 +107,29 @@ def _find_block_secrets(
             depth += bool(token["open"]) - bool(token["close"])
             is_list = is_list and token["key"] is None
             if has_brackets and not depth:
-                return
+                return token.end()
             if token["comment"] and is_setting:
                 yield from _find_secrets_in_comment(raw, name, token.span("comment"))
             if token["key"] is None and (token["text"] or token["word"]):
-                follows_dash = token.start() == line_start and raw.endswith(b"- ", 0, line_start)
+                follows_bullet = token.start() == line_start and raw.endswith(
+                    (b"- ", b"* ", b". "), 0, line_start
+                )
                 is_whole = _ITEM_END_PATTERN.match(raw, token.end()) is not None
-                is_item = is_list and is_whole and (depth == 1 if has_brackets else follows_dash)
-                for span in (
-                    [token.span("text")] if token["text"] else _split_joined_key(token, is_item=is_item)
-                ):
+                is_item = is_list and is_whole and (depth == 1 if has_brackets else follows_bullet)
+                for span in _list_value_spans(token, starts_line=token.start() == line_start and not is_item):
                     if _is_secret(name, decode_byte_span(raw, *span), is_item=is_item, is_setting=is_setting):
                         yield SecretMatch(*span, infer_secret_kind(name), RANK_CONTEXT)
+    return line_end
 
 
-def _split_joined_key(token: re.Match[bytes], *, is_item: bool) -> list[Span]:
-    start, end = token.span("word")
+def _list_value_spans(token: re.Match[bytes], *, starts_line: bool) -> list[Span]:
+    """Return the token's span, and that of the value in `key:value`. In INI, the key stays visible."""
+    start, end = token.span("text" if token["text"] else "word")
     key = _JOINED_KEY_PATTERN.match(token.string, start, end)
-    if is_item or key is None or guards.is_placeholder(decode_byte_span(token.string, start, end)):
+    if key is None or guards.is_placeholder(decode_byte_span(token.string, start, end)):
         return [(start, end)]
-    return [(start, key.end() - 1), (key.end(), end)]
+    is_ini_entry = starts_line and key[0].endswith(b"=") and key[0].islower()
+    return [(start, key.end() - 1 if is_ini_entry else end), (key.end(), end)]
 
 
 def _find_secrets_in_comment(raw: bytes, name: str, comment: Span) -> Iterator[SecretMatch]:
@@ -134,7 +146,10 @@ def _is_secret(name: str, value: str, *, is_item: bool, is_setting: bool) -> boo
         holds_passwords = name.lower().endswith("passwords")
         is_suspect = holds_passwords or guards.is_uuid(value) or guards.is_secret_looking(value)
     elif is_item or (is_setting and _holds_secrets(name)):
-        is_suspect = guards.is_password_looking(value) and not guards.is_kubernetes_name(value)
+        name = _make_singular(name) if is_setting else name
+        is_suspect = guards.is_password_looking(value.replace("@", "")) and not guards.is_kubernetes_name(
+            value
+        )
     else:
         return False
     return is_suspect and should_redact_value(name, value, quoted=False)
@@ -150,7 +165,7 @@ RULES: tuple[Rule, ...] = (
         ("[pass", "words]\nadmin = Zq8", FakeSecret(14)), "[credential]\nhelper = store",
     ),
     Rule(
-        "named-comment", "comments of YAML, TOML, HCL and shells", (b"#", b"//"), find_commented_secrets,
+        "named-comment", "comments of YAML, TOML, HCL and shells", (b"#", b";", b"//", b"/*"), find_commented_secrets,
         ("pass", "word: ${NEW}  # was Zq8", FakeSecret(14)), "password: ${NEW}  # see INC0012345",
     ),
 )  # fmt: skip
