@@ -1,6 +1,6 @@
 """Builds the reference graph, which shows which code uses which definition.
 
-Each edge gives the file and lines of the reference, and those of the definition if one was found.
+Each edge gives the file and lines of the reference.
 
 The graph is a pure function of the codebase's files. Only Terragrunt's paths are evaluated, so an expression
 whose value needs a Terraform plan stays text.
@@ -47,7 +47,6 @@ class Edge:
     referrer: str
     usage: str
     at: LineRange
-    definition: LineRange | None = None
     is_assignment: bool = False
 
 
@@ -79,55 +78,27 @@ def build_reference_graph(codebase: Codebase) -> ReferenceGraph:
 
 
 class _DefinitionIndex:
-    """The locations of all definitions, used to link each reference to its definition."""
+    """The files, module calls and Terraform names that references are resolved against."""
 
     def __init__(self, codebase: Codebase) -> None:
         self.files = codebase.files
         texts = {path: file.text.encode() for path, file in self.files.items()}
         self.terragrunt_configs = Configs(FileTree(texts))
-        self.files_by_folder: dict[str, list[ParsedFile]] = {}
-        self.locations: dict[tuple[str, str, str], LineRange] = {}
+        self.names: set[tuple[str, str, str]] = set()
         self.called_module_folders: dict[tuple[str, str], str] = {}
-        self.objects: dict[tuple[str, str], LineRange] = {}
         for parsed_file in codebase.files.values():
             self._record_file_definitions(parsed_file)
 
     def _record_file_definitions(self, parsed_file: ParsedFile) -> None:
-        if parsed_file.language in _TERRAFORM_LANGUAGES:
-            self.files_by_folder.setdefault(parsed_file.folder, []).append(parsed_file)
         for block in parsed_file.blocks:
-            location = parsed_file.locate_block(block)
-            if block.kind in ("variable", "output", "resource", "data"):
-                name = f"data.{block.name}" if block.kind == "data" else block.name
-                self.locations.setdefault(
-                    (parsed_file.folder, "resource" if block.kind == "data" else block.kind, name), location
-                )
-            elif block.kind == "locals":
-                for attribute in block.attributes:
-                    self.locations.setdefault(
-                        (parsed_file.folder, "local", attribute.path),
-                        parsed_file.locate_line(attribute.line),
-                    )
-            elif block.kind == "object":
-                kind, _, name = block.name.partition(" ")
-                self.objects.setdefault((kind.lower(), name.rpartition("/")[2]), location)
+            if block.kind in ("variable", "resource"):
+                self.names.add((parsed_file.folder, block.kind, block.name))
+            elif block.kind == "data":
+                self.names.add((parsed_file.folder, "resource", f"data.{block.name}"))
         for block, source_text in modules.iter_module_calls(parsed_file.blocks):
             self.called_module_folders[parsed_file.folder, block.name] = modules.resolve_module_source(
                 parsed_file.folder, source_text
             ).folder
-
-    def find_module_location(self, folder: str) -> LineRange | None:
-        """Return the location of the first block in a Terraform folder, preferring main.tf.
-
-        Return line 1 if the chosen file has no blocks, and None for an unknown folder.
-        """
-        folder_files = self.files_by_folder.get(folder)
-        if not folder_files:
-            return None
-        main_file = min(
-            folder_files, key=lambda parsed_file: (basename(parsed_file.path) != "main.tf", parsed_file.path)
-        )
-        return main_file.first_block_range
 
 
 def _iter_file_edges(definitions: _DefinitionIndex, parsed_file: ParsedFile) -> Iterator[Edge]:
@@ -135,10 +106,10 @@ def _iter_file_edges(definitions: _DefinitionIndex, parsed_file: ParsedFile) -> 
         yield from _iter_terraform_edges(definitions, parsed_file)
     for block in parsed_file.blocks:
         if block.kind in _WORKLOAD_BLOCK_KINDS:
-            yield from _iter_image_and_object_edges(definitions, parsed_file, block)
+            yield from _iter_image_and_object_edges(parsed_file, block)
         elif block.kind == "kustomization":
             yield from _iter_kustomization_resource_edges(definitions, parsed_file, block)
-    yield from _iter_helm_value_edges(definitions, parsed_file)
+    yield from _iter_helm_value_edges(parsed_file)
 
 
 def _iter_terraform_edges(definitions: _DefinitionIndex, parsed_file: ParsedFile) -> Iterator[Edge]:
@@ -161,15 +132,12 @@ def _iter_terraform_edges(definitions: _DefinitionIndex, parsed_file: ParsedFile
             if not scope:
                 name = ref.name
         location = parsed_file.locate_line(ref.line)
-        definition = definitions.locations.get((scope, ref.kind, name))
-        if ref.kind != "resource" or definition:
+        if ref.kind != "resource" or (scope, ref.kind, name) in definitions.names:
             enclosing_blocks = [block for block in sorted_blocks if block.start <= ref.line <= block.end]
             referrer = (
                 format_block_title(enclosing_blocks[-1]) if enclosing_blocks else basename(parsed_file.path)
             )
-            yield Edge(
-                ref.kind, name, scope or parsed_file.folder, referrer, "reads it", location, definition
-            )
+            yield Edge(ref.kind, name, scope or parsed_file.folder, referrer, "reads it", location)
 
 
 def format_block_title(block: CodeBlock) -> str:
@@ -182,9 +150,8 @@ def _iter_module_call_edges(
 ) -> Iterator[Edge]:
     title = format_block_title(block)
     target = source.folder or modules.format_remote_module_name(source)
-    definition = definitions.find_module_location(source.folder) if source.folder else None
     usage = f"source = {source.source_text}"
-    yield Edge("module", target, source.folder, title, usage, parsed_file.locate_block(block), definition)
+    yield Edge("module", target, source.folder, title, usage, parsed_file.locate_block(block))
     if source.folder:
         yield from _iter_variable_assignment_edges(
             definitions, parsed_file, block.attributes, source.folder, title
@@ -199,8 +166,7 @@ def _iter_variable_assignment_edges(
     referrer: str,
 ) -> Iterator[Edge]:
     for attribute in attributes:
-        definition = definitions.locations.get((folder, "variable", attribute.path))
-        if definition:
+        if (folder, "variable", attribute.path) in definitions.names:
             location = parsed_file.locate_line(attribute.line)
             yield Edge(
                 "variable",
@@ -209,7 +175,6 @@ def _iter_variable_assignment_edges(
                 referrer,
                 f"sets it to {attribute.text}",
                 location,
-                definition,
                 is_assignment=True,
             )
 
@@ -227,13 +192,10 @@ def _iter_terragrunt_include_edges(definitions: _DefinitionIndex, parsed_file: P
         if block.kind == "include":
             location = parsed_file.locate_block(block)
         usage = f"{attribute.path} = {attribute.text}"
-        definition = definitions.files[path].first_block_range
-        yield Edge("file", path, path, format_block_title(block), usage, location, definition)
+        yield Edge("file", path, path, format_block_title(block), usage, location)
 
 
-def _iter_image_and_object_edges(
-    definitions: _DefinitionIndex, parsed_file: ParsedFile, block: CodeBlock
-) -> Iterator[Edge]:
+def _iter_image_and_object_edges(parsed_file: ParsedFile, block: CodeBlock) -> Iterator[Edge]:
     for attribute in block.attributes:
         location = parsed_file.locate_line(attribute.line)
         if attribute.key == "image" and attribute.text:
@@ -246,7 +208,6 @@ def _iter_image_and_object_edges(
                 location,
             )
         elif block.kind == "object" and (kind := _infer_referenced_object_kind(block, attribute)):
-            definition = definitions.objects.get((kind, attribute.text))
             yield Edge(
                 kind,
                 attribute.text,
@@ -254,7 +215,6 @@ def _iter_image_and_object_edges(
                 format_block_title(block),
                 f"{attribute.path} = {attribute.text}",
                 location,
-                definition,
             )
 
 
@@ -284,7 +244,6 @@ def _iter_kustomization_resource_edges(
                 ),
                 path,
             )
-            definition = LineRange(target_path, 1, 1) if target_path in definitions.files else None
             location = parsed_file.locate_line(attribute.line)
             yield Edge(
                 "file",
@@ -293,11 +252,10 @@ def _iter_kustomization_resource_edges(
                 f"kustomization {block.name}",
                 f"resource {attribute.text}",
                 location,
-                definition,
             )
 
 
-def _iter_helm_value_edges(definitions: _DefinitionIndex, parsed_file: ParsedFile) -> Iterator[Edge]:
+def _iter_helm_value_edges(parsed_file: ParsedFile) -> Iterator[Edge]:
     """Yield an edge for each chart value that a Helm template uses."""
     chart = parsed_file.path.rpartition("/templates/")[0]
     for ref in parsed_file.refs if chart else ():
@@ -310,14 +268,4 @@ def _iter_helm_value_edges(definitions: _DefinitionIndex, parsed_file: ParsedFil
                 basename(parsed_file.path),
                 "uses it",
                 location,
-                _find_helm_value_definition(definitions, chart, ref.name),
             )
-
-
-def _find_helm_value_definition(definitions: _DefinitionIndex, chart: str, name: str) -> LineRange | None:
-    parsed_file = definitions.files.get(f"{chart}/values.yaml")
-    for block in parsed_file.blocks if parsed_file else ():
-        for attribute in block.attributes:
-            if attribute.path == name or attribute.path.startswith(f"{name}."):
-                return LineRange(f"{chart}/values.yaml", attribute.line, attribute.line)
-    return None

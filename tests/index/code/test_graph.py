@@ -1,4 +1,4 @@
-"""Who uses what, with both ends of each edge."""
+"""Who uses what."""
 
 from __future__ import annotations
 
@@ -11,10 +11,8 @@ from interlock.index.code.modules import resolve_module_source
 from interlock.index.code.snapshots import CodeSnapshot
 
 
-def uses(code: CodeSnapshot, kind: str, name: str) -> list[tuple[str, str]]:
-    return [
-        (str(edge.at), str(edge.definition or "")) for edge in find_references_to_name(code.graph, kind, name)
-    ]
+def uses(code: CodeSnapshot, kind: str, name: str) -> list[str]:
+    return [str(edge.at) for edge in find_references_to_name(code.graph, kind, name)]
 
 
 @pytest.mark.parametrize(
@@ -24,32 +22,30 @@ def uses(code: CodeSnapshot, kind: str, name: str) -> list[tuple[str, str]]:
             "module",
             "modules/queue",
             [
-                ("json/main.tf.json:3-5", "modules/queue/main.tf:1-4"),
-                ("live/orders/main.tf:5-9", "modules/queue/main.tf:1-4"),
+                "json/main.tf.json:3-5",
+                "live/orders/main.tf:5-9",
             ],
         ),
-        ("module", "vpc", [("live/orders/main.tf:11-13", "")]),
-        ("output", "arn", [("live/orders/main.tf:17", "modules/queue/main.tf:6-8")]),
-        ("local", "team", [("live/orders/main.tf:16", "live/orders/main.tf:2")]),
-        ("resource", "aws_sqs_queue.this", [("modules/queue/main.tf:7", "modules/queue/main.tf:1-4")]),
-        ("image", "api", [("manifests/api.yaml:13", "")]),
-        ("image", "proxy", [("manifests/api.yaml:20", "")]),
-        ("image", "builder", [(".github/workflows/release.yml:7", "")]),
-        ("configmap", "api-config", [("manifests/api.yaml:16", "manifests/api.yaml:22-30")]),
-        ("secret", "api-secret", [("manifests/api.yaml:18", "")]),
-        ("serviceaccount", "api", [("manifests/api.yaml:10", "")]),
-        ("value", "image.tag", [("charts/web/templates/deployment.yaml:14", "charts/web/values.yaml:3")]),
-        ("file", "common/db.hcl", [("grunt/prod/db/terragrunt.hcl:5-7", "grunt/common/db.hcl:1-3")]),
+        ("module", "vpc", ["live/orders/main.tf:11-13"]),
+        ("output", "arn", ["live/orders/main.tf:17"]),
+        ("local", "team", ["live/orders/main.tf:16"]),
+        ("resource", "aws_sqs_queue.this", ["modules/queue/main.tf:7"]),
+        ("image", "api", ["manifests/api.yaml:13"]),
+        ("image", "proxy", ["manifests/api.yaml:20"]),
+        ("image", "builder", [".github/workflows/release.yml:7"]),
+        ("configmap", "api-config", ["manifests/api.yaml:16"]),
+        ("secret", "api-secret", ["manifests/api.yaml:18"]),
+        ("serviceaccount", "api", ["manifests/api.yaml:10"]),
+        ("value", "image.tag", ["charts/web/templates/deployment.yaml:14"]),
+        ("file", "common/db.hcl", ["grunt/prod/db/terragrunt.hcl:5-7"]),
         (
             "file",
             "base/kustomization.yaml",
-            [("overlays/prod/kustomization.yaml:3", "base/kustomization.yaml:1")],
+            ["overlays/prod/kustomization.yaml:3"],
         ),
     ],
 )
-def test_each_use_leads_to_its_line_and_to_the_definition(
-    code: CodeSnapshot, kind: str, name: str, expected: list[tuple[str, str]]
-) -> None:
+def test_each_use_leads_to_its_line(code: CodeSnapshot, kind: str, name: str, expected: list[str]) -> None:
     assert sorted(uses(code, kind, name)) == sorted(expected)
 
 
