@@ -96,14 +96,14 @@ class CommitSearch:
     ) -> Iterator[CommitDiff]:
         """Yield the commits that changed a range of lines."""
         try:
-            log = history(self._repository, path, start_line, end_line, limit=limit)
+            commits = history(self._repository, path, start_line, end_line, limit=limit)
         except NotServed:
             self.notes.append("the lines could not be followed, so the commits of the whole file are shown")
             yield from self.iter_commits(CommitFilter(paths=(path,)))
             return
-        shas = [commit.sha for commit in log.commits]
+        shas = [commit.sha for commit in commits]
         for commit, revision in zip(
-            log.commits, revisions.read_revisions(self._repository, shas, ()), strict=True
+            commits, revisions.read_revisions(self._repository, shas, ()), strict=True
         ):
             lines: list[Line] = []
             for line in commit.lines:

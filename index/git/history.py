@@ -1,4 +1,4 @@
-"""Lists the commits that changed a path or some of its lines, with their time, author and diff.
+"""Lists the commits that changed some lines of a file, with their time, author and diff.
 
 E-mail addresses are not read.
 """
@@ -8,7 +8,7 @@ from __future__ import annotations
 import re
 import secrets
 from collections.abc import Iterator
-from dataclasses import dataclass, replace
+from dataclasses import dataclass
 from datetime import UTC, datetime
 
 from interlock.index.git.repository import Repository
@@ -43,10 +43,9 @@ class Line:
 
 @dataclass(frozen=True)
 class Commit:
-    """A commit and its changes to the requested path or lines.
+    """A commit and its changes to the requested lines.
 
-    `more` is the number of changed lines omitted from `lines`. If `whole` is false, git's output was
-    truncated and the remaining lines were not counted.
+    `more` is the number of changed lines omitted from `lines`.
     """
 
     sha: str
@@ -56,52 +55,27 @@ class Commit:
     subject: str
     lines: tuple[Line, ...]
     more: int = 0
-    whole: bool = True
-
-
-@dataclass(frozen=True)
-class GitLog:
-    """A list of commits, newest first. `cut` is true if older commits were omitted."""
-
-    commits: tuple[Commit, ...]
-    cut: bool
 
 
 def history(
-    repository: Repository,
-    path: str,
-    start: int | None = None,
-    end: int | None = None,
-    *,
-    query: str = "",
-    limit: int = 10,
-) -> GitLog:
-    """Return at most `limit` commits that changed `path`, going back from the repository's commit.
+    repository: Repository, path: str, start: int, end: int | None = None, *, limit: int = 10
+) -> list[Commit]:
+    """Return at most `limit` commits that changed a range of lines, going back from the repository's commit.
 
-    `path` is relative to the repository; '' means all files. `start` and `end` select a range of lines.
-    Without `start` the whole path counts, and without `end` only line `start` does. If `query` is set, the
-    range is ignored, and only commits that added or removed that text are returned.
+    `path` is relative to the repository, and renames are followed. Without `end` only line `start` counts.
 
-    Raises NotFound or BadInput if the file or the lines of a range do not exist. Raises NotServed,
-    PolicyDenied or Unreachable if the repository cannot be read, or not in time.
+    Raises NotFound or BadInput if the file or the lines do not exist. Raises NotServed, PolicyDenied or
+    Unreachable if the repository cannot be read, or not in time.
     """
     commit_separator = secrets.token_hex(8)
-    is_line_range = start is not None and not query
-    diff_options = [f"-L{start},{end or start}:{path}"] if is_line_range else ["-p", "-U0"]
-    search_options = [f"-S{query}"] if query else []
-    # `--follow` tracks renames and works only for a single file. `-L` tracks them by itself.
-    follow_options = (
-        ["--follow"] if path and not is_line_range and _is_file_in_commit(repository, path) else []
-    )
-    output, is_truncated = repository.beginning(
-        *(
-            "log",
-            *_LOG_OUTPUT_OPTIONS,
-            f"--max-count={limit + 1}",
-            f"--format={commit_separator}%x00%H%x00%P%x00%cI%x00%an%x00%s",
-        ),
-        *(*diff_options, *search_options, *follow_options, repository.commit, "--"),
-        *([path] if path and not is_line_range else []),
+    output, _ = repository.beginning(
+        "log",
+        *_LOG_OUTPUT_OPTIONS,
+        f"--max-count={limit + 1}",
+        f"--format={commit_separator}%x00%H%x00%P%x00%cI%x00%an%x00%s",
+        f"-L{start},{end or start}:{path}",
+        repository.commit,
+        "--",
     )
     commit_texts = output.decode("utf-8", "replace").split(commit_separator)[1:]
     commits = [
@@ -109,13 +83,7 @@ def history(
         for commit_text in commit_texts
         if commit_text.count("\0") >= _HEADER_FIELD_COUNT
     ]
-    if is_truncated and commits:
-        commits[-1] = replace(commits[-1], whole=False)
-    return GitLog(tuple(commits[:limit]), is_truncated or len(commits) > limit)
-
-
-def _is_file_in_commit(repository: Repository, path: str) -> bool:
-    return b" blob " in repository.read("ls-tree", repository.commit, "--", path)
+    return commits[:limit]
 
 
 def _parse_log_commit(commit_text: str) -> Commit:

@@ -53,7 +53,7 @@ def test_the_laid_out_files_lead_to_their_history(repo: Repo, tmp_path: Path) ->
     assert repository is not None
     assert repository.commit == found.commit
     path = repository.inside(found.path / "d" / "a.yaml")
-    assert [c.subject for c in history(repository, path).commits] == ["Two", "One"]
+    assert [c.subject for c in history(repository, path, 1)] == ["Two", "One"]
 
 
 def test_a_branch_or_tag_can_be_named(repo: Repo, tmp_path: Path) -> None:

@@ -27,10 +27,9 @@ def told(repo: Repo) -> Repo:
 
 
 def test_a_file_has_the_commits_that_changed_it_newest_first(told: Repo) -> None:
-    found = history(repository_of(told.path / "infra"), "infra/api.yaml")
-    assert [c.subject for c in found.commits] == ["Ship api 2", "Scale the api", "Add the api"]
-    assert not found.cut
-    newest = found.commits[0]
+    found = history(repository_of(told.path / "infra"), "infra/api.yaml", 1, 3)
+    assert [c.subject for c in found] == ["Ship api 2", "Scale the api", "Add the api"]
+    newest = found[0]
     assert (newest.author, newest.when.isoformat()) == ("Ada Lovelace", "2026-03-04T08:00:00+00:00")
     assert [(line.sign, line.number, line.text) for line in newest.lines] == [
         ("-", 3, "image: shop/api:1"),
@@ -41,39 +40,34 @@ def test_a_file_has_the_commits_that_changed_it_newest_first(told: Repo) -> None
 
 def test_lines_have_the_commits_that_changed_them(told: Repo) -> None:
     found = history(repository_of(told.path), "infra/api.yaml", 2)
-    assert [c.subject for c in found.commits] == ["Scale the api", "Add the api"]
-
-
-def test_a_text_has_the_commits_that_brought_or_took_it(told: Repo) -> None:
-    found = history(repository_of(told.path), "", query="shop/api:1")
-    assert [c.subject for c in found.commits] == ["Ship api 2", "Add the api"]
+    assert [c.subject for c in found] == ["Scale the api", "Add the api"]
 
 
 def test_a_renamed_file_keeps_its_history(told: Repo) -> None:
     told.git("mv", "infra/api.yaml", "infra/shop.yaml")
     told.git("commit", "-q", "-m", "Rename")
-    found = history(repository_of(told.path), "infra/shop.yaml")
-    assert [c.subject for c in found.commits][-1] == "Add the api"
-    assert len(found.commits) == 4
+    found = history(repository_of(told.path), "infra/shop.yaml", 1, 3)
+    assert [c.subject for c in found][-1] == "Add the api"
+    assert len(found) == 3
 
 
-def test_more_commits_than_asked_for_are_said(told: Repo) -> None:
-    found = history(repository_of(told.path), "infra/api.yaml", limit=2)
-    assert (len(found.commits), found.cut) == (2, True)
+def test_more_commits_than_asked_for_are_left_out(told: Repo) -> None:
+    found = history(repository_of(told.path), "infra/api.yaml", 1, 3, limit=2)
+    assert len(found) == 2
 
 
 def test_a_long_change_is_cut_and_counted(repo: Repo) -> None:
     repo.commit("Big", big_yaml="".join(f"line {n}\n" for n in range(100)))
-    commit = history(repository_of(repo.path), "big.yaml").commits[0]
+    commit = history(repository_of(repo.path), "big.yaml", 1, 100)[0]
     assert (len(commit.lines), commit.more) == (40, 60)
 
 
-def test_a_change_too_long_to_read_is_said_to_be_and_a_listing_too_long_is_refused(repo: Repo) -> None:
+def test_a_change_too_long_to_read_is_cut_and_a_listing_too_long_is_refused(repo: Repo) -> None:
     repo.commit("Small", a_yaml="x\n")
     repo.commit("Huge", b_yaml="one more line of it\n" * 500_000)
-    found = history(repository_of(repo.path), "")
-    assert [(c.subject, c.whole) for c in found.commits] == [("Huge", False)]
-    assert found.cut
+    found = history(repository_of(repo.path), "b.yaml", 1, 500_000)
+    assert [c.subject for c in found] == ["Huge"]
+    assert len(found[0].lines) + found[0].more < 500_000
     with pytest.raises(NotServed, match="printed more than 10 bytes"):
         repository_of(repo.path).read("ls-tree", "HEAD", limit=10)
 
@@ -82,7 +76,7 @@ def test_a_change_that_looks_like_a_diff_is_read_as_what_it_is(repo: Repo) -> No
     odd = "--- a/x\n+++ b/x\n@@ -1 +9 @@\ndiff --git a/q b/q\n"
     repo.commit("Odd", odd_yaml=odd)
     repo.commit("Gone", odd_yaml="x\n")
-    newest, first = history(repository_of(repo.path), "odd.yaml").commits
+    newest, first = history(repository_of(repo.path), "odd.yaml", 1)
     assert [line.text for line in first.lines] == odd.splitlines()
     assert [(line.sign, line.path) for line in newest.lines] == [("-", "odd.yaml")] * 4 + [("+", "odd.yaml")]
 
@@ -93,7 +87,6 @@ def test_a_path_or_line_that_is_not_there_is_named(told: Repo) -> None:
         history(repository, "infra/api.yaml", 50)
     with pytest.raises(NotFound, match=r"nope\.yaml"):
         history(repository, "nope.yaml", 1)
-    assert history(repository, "nope.yaml").commits == ()
 
 
 def test_a_folder_without_a_repository_has_none(tmp_path: Path) -> None:
@@ -109,7 +102,7 @@ def test_a_worktree_is_read_at_its_own_commit(told: Repo, tmp_path: Path) -> Non
     told.git("worktree", "add", "-q", str(tmp_path / "tree"), "HEAD~2")
     found = repository_of(tmp_path / "tree" / "infra")
     assert found.commit == told.git("rev-parse", "HEAD~2")
-    assert [c.subject for c in history(found, "infra/api.yaml").commits] == ["Add the api"]
+    assert [c.subject for c in history(found, "infra/api.yaml", 1, 3)] == ["Add the api"]
 
 
 def test_a_repository_with_sha256_names_is_read(tmp_path: Path, repo: Repo) -> None:
@@ -118,4 +111,4 @@ def test_a_repository_with_sha256_names_is_read(tmp_path: Path, repo: Repo) -> N
     other.git("init", "-q", "--object-format=sha256")
     sha = other.commit("One", a_yaml="x\n")
     assert len(sha) == 64
-    assert history(repository_of(other.path), "a.yaml").commits[0].sha == sha
+    assert history(repository_of(other.path), "a.yaml", 1)[0].sha == sha
