@@ -19,6 +19,7 @@ from interlock.agent.incidents.incident import AlertCause, IncidentAlert
 from interlock.core.cancellation import map_in_threads
 from interlock.core.errors import suppress_read_errors
 from interlock.core.formats.json_view import JsonView, view_json
+from interlock.core.formats.mappings import group_items
 from interlock.tools.analysis.diagnose.causes_only import DiagnoseCauses
 from interlock.tools.analysis.diagnose.inputs.scope import MAX_ALERTS, AlertIn
 from interlock.tools.analysis.diagnose.problem import Problem, parse_problems
@@ -53,11 +54,9 @@ class CauseFinder:
         """Return the alerts with their causes. Those that must wait for the next turn are missing."""
         if self._started_at is None or now - self._started_at > _REUSE_PERIOD:
             self._started_at, self._problems_by_namespace, self._cause_by_peers = now, {}, {}
-        alerts_by_namespace: dict[str, list[IncidentAlert]] = {}
-        for alert in alerts:
-            alerts_by_namespace.setdefault(next(iter(build_alert_scope(alert).namespaces), ""), []).append(
-                alert
-            )
+        alerts_by_namespace = group_items(
+            alerts, lambda alert: next(iter(build_alert_scope(alert).namespaces), "")
+        )
         causes: list[tuple[IncidentAlert, AlertCause]] = []
         groups = list(alerts_by_namespace.items())[:MAX_NAMESPACES]
         self._diagnosis_count = 0

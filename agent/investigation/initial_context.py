@@ -46,6 +46,7 @@ from interlock.core.clock import format_time
 from interlock.core.clusters.objects import ObjectRef
 from interlock.core.formats.image_names import shorten_image_name
 from interlock.core.formats.json_view import JsonView
+from interlock.core.formats.mappings import group_items
 from interlock.core.text.wording import format_count, shorten_with_ellipsis
 from interlock.tools.analysis.diagnose.inputs.large_cluster import MIN_DEPLOYMENTS_FOR_SELECTED_HISTORY
 from interlock.tools.analysis.diagnose.sentences import (
@@ -461,9 +462,7 @@ class _InitialContextReader:
             for setting in read_workload_settings(self.reader, namespace)
             if workload_names & {"", setting.owner.name}
         ]
-        settings_by_object: dict[ObjectRef, list[Passage]] = defaultdict(list)
-        for setting in settings:
-            settings_by_object[setting.holder].append(setting)
+        settings_by_object = group_items(settings, lambda setting: setting.holder)
         ranks = self._rank_names_by_relevance()
         holders = sorted(
             settings_by_object, key=lambda ref: ranks.get(settings_by_object[ref][0].owner.name, len(ranks))

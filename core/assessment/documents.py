@@ -10,6 +10,7 @@ from pydantic import JsonValue
 from interlock.core.clusters.objects import KubeObject
 from interlock.core.formats.image_names import split_image_name
 from interlock.core.formats.json_view import JsonView, format_list_steps
+from interlock.core.formats.mappings import group_items
 
 _FREE_TEXT_KINDS = ("ConfigMap", "Secret", "ResourceQuota", "CustomResourceDefinition")
 """Their keys are data, counts or schemas, and ask for nothing."""
@@ -85,9 +86,7 @@ def pair_containers(before: KubeObject, after: KubeObject) -> list[tuple[Contain
     new_containers = list_all_containers(after)
     predecessors = {place: old_containers.pop(place) for place in new_containers if place in old_containers}
     for get_trait in (_get_container_repository, _get_container_list):
-        candidates_by_trait: dict[str, list[Container]] = {}
-        for candidate in reversed(old_containers.values()):
-            candidates_by_trait.setdefault(get_trait(candidate), []).append(candidate)
+        candidates_by_trait = group_items(reversed(old_containers.values()), get_trait)
         for place, container in new_containers.items():
             if place not in predecessors and (candidates := candidates_by_trait.get(get_trait(container))):
                 predecessors[place] = old_containers.pop(candidates.pop().place)

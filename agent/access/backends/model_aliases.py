@@ -9,6 +9,7 @@ from collections.abc import Iterable, Sequence
 from datetime import datetime
 
 from interlock.core.errors import StoreFailed
+from interlock.core.formats.mappings import group_items
 from interlock.core.store import Store, key_value
 from interlock.core.strict_model import StrictModel
 from interlock.tools.sources.platforms.platform import Platform
@@ -48,9 +49,10 @@ def poll_model_aliases(store: Store, platform: Platform, now: datetime) -> None:
 def _update_alias_history(
     source: str, versions: Iterable[Version], previous_snapshot: _AliasSnapshot | None, now: datetime
 ) -> tuple[AliasSeen, ...]:
-    history: dict[tuple[str, str], list[AliasSeen]] = {}
-    for observation in previous_snapshot.aliases if previous_snapshot else ():
-        history.setdefault((observation.name, observation.alias), []).append(observation)
+    history = group_items(
+        previous_snapshot.aliases if previous_snapshot else (),
+        lambda observation: (observation.name, observation.alias),
+    )
     observations: list[AliasSeen] = []
     for version in versions:
         for alias in version.aliases:

@@ -13,6 +13,7 @@ from interlock.agent.health import Health, State
 from interlock.agent.setup.doctor.abilities import Ability
 from interlock.agent.setup.doctor.plans import PlanProbe
 from interlock.core.errors import InterlockError
+from interlock.core.formats.mappings import group_items
 from interlock.core.process import sandbox_problem
 from interlock.core.text.wording import join_first_names
 from interlock.index.git import repository_of
@@ -110,9 +111,7 @@ def _describe_missing_paths(evaluator: Evaluator) -> Ability:
 
 def _choose_samples(evaluator: Evaluator) -> list[Target]:
     """Return one unit of each deployer: one that can be evaluated, if there is one among the first few."""
-    targets_by_deployer: dict[str, list[Target]] = {}
-    for target in evaluator.top_targets:
-        targets_by_deployer.setdefault(target.deployer, []).append(target)
+    targets_by_deployer = group_items(evaluator.top_targets, lambda target: target.deployer)
     samples = []
     for targets in targets_by_deployer.values():
         candidates = sorted(targets, key=_rate_unit)[:_MAX_SAMPLES]

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from collections import defaultdict
 from collections.abc import Sequence
 from contextlib import closing, suppress
 
@@ -12,6 +11,7 @@ from interlock.core.errors import BadInput, NotServed, find_similar_names
 from interlock.core.evidence.model import QueryLocator
 from interlock.core.evidence.provenance import SourceRead, report_source_reads
 from interlock.core.formats.image_names import MAX_REFERENCE_LENGTH, ImageReference, parse_image_reference
+from interlock.core.formats.mappings import group_items
 from interlock.core.text.wording import format_count
 from interlock.tools.analysis.dependencies.graph import resolve_subject_namespace
 from interlock.tools.analysis.dependencies.inventory import Inventory
@@ -189,9 +189,7 @@ class _ImageReader:
 
 
 def _group_uses_by_digest(uses: Sequence[ImageUse]) -> list[PulledImage]:
-    uses_by_digest = defaultdict(list)
-    for use in uses:
-        uses_by_digest[use.digest].append(use)
+    uses_by_digest = group_items(uses, lambda use: use.digest)
     return [
         PulledImage(
             digest=digest,

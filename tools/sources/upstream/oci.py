@@ -2,14 +2,13 @@
 
 from __future__ import annotations
 
-import json
 import re
 from dataclasses import replace
 from urllib.parse import urlsplit
 
 from interlock.core.errors import BadInput, NotFound, Unreachable
 from interlock.core.formats.image_names import DIGEST_REGEX
-from interlock.core.formats.json_view import JsonView
+from interlock.core.formats.json_view import JsonView, parse_json_or_none
 from interlock.core.http.service_reader import ServiceResponse
 from interlock.tools.sources.upstream.archives import unpack_archive, unpack_chart
 from interlock.tools.sources.upstream.cache import Resolution
@@ -122,10 +121,7 @@ def resolve_oci_package(
 
 
 def parse_json_object(body: bytes, route: Route) -> JsonView:
-    try:
-        document = json.loads(body)
-    except ValueError, RecursionError:
-        document = None
+    document = parse_json_or_none(body)
     if not isinstance(document, dict):
         raise Unreachable(f"{route.address} did not answer as a registry does", hint="check its address")
     return JsonView(document)

@@ -18,6 +18,7 @@ from interlock.core.clusters.reader import ClusterReads, Listing
 from interlock.core.clusters.transport import build_name_field_selector
 from interlock.core.errors import Forbidden, InterlockError, NotServed, UnknownName
 from interlock.core.evidence.gaps import Gap, GapReason, capture_gaps, dismiss_failed_read, report_gap
+from interlock.core.formats.mappings import group_items
 from interlock.tools.analysis.diagnose.inputs import large_cluster
 from interlock.tools.analysis.diagnose.inputs.scope import Scope
 
@@ -440,10 +441,9 @@ def _sort_by_namespace_and_name(objects: tuple[KubeObject, ...]) -> tuple[KubeOb
 
 
 def _group_by_namespace(listing: Listing) -> dict[str, list[KubeObject]]:
-    objects_by_namespace: dict[str, list[KubeObject]] = {}
-    for kube_object in _sort_by_namespace_and_name(listing.objects):
-        objects_by_namespace.setdefault(kube_object.namespace, []).append(kube_object)
-    return objects_by_namespace
+    return group_items(
+        _sort_by_namespace_and_name(listing.objects), lambda kube_object: kube_object.namespace
+    )
 
 
 def is_kind_served(cluster: ClusterReads, kind: str) -> bool:

@@ -10,6 +10,7 @@ from pydantic import JsonValue
 
 from interlock.core.drafts.preview import Difference
 from interlock.core.formats.file_tree import Files
+from interlock.core.formats.mappings import group_items
 from interlock.core.hcl.blocks import Block, parse_hcl_file
 from interlock.core.hcl.parser import read_code_lines
 from interlock.core.text.wording import truncate_words_with_ellipsis
@@ -130,9 +131,9 @@ def select_unevaluated_code(
     code_differences: Sequence[Difference], settings: Sequence[Setting]
 ) -> list[Difference]:
     """Keep what values do not show, such as a reference to another resource, `lifecycle` or a provider."""
-    settings_by_block: dict[str, list[Setting]] = {}
-    for setting in settings if code_differences else ():
-        settings_by_block.setdefault(get_block_address(setting.subject), []).append(setting)
+    settings_by_block = group_items(
+        settings if code_differences else (), lambda setting: get_block_address(setting.subject)
+    )
 
     def is_evaluated(difference: Difference) -> bool:
         block_settings = settings_by_block.get(difference.subject, [])

@@ -10,6 +10,7 @@ from posixpath import basename, join
 
 from interlock.core.formats.deployment_files import CHART_FILE_NAME, KUSTOMIZATION_FILE_NAMES
 from interlock.core.formats.file_tree import Files
+from interlock.core.formats.mappings import group_items
 from interlock.tools.iac.drafts.preview.used_packages import build_change_setup
 from interlock.tools.iac.rendering.basis.environments import find_environment_word
 from interlock.tools.iac.rendering.basis.model import Certainty, FailedTarget, Target
@@ -118,10 +119,9 @@ class ChangedTree:
                 for target in (*evaluator.kubernetes_targets, *evaluator.ansible_targets)
                 if not isinstance(target, HelmfileEnvironment) or self._select_inputs(evaluator, target)
             ]
-        groups: dict[object, list[Target]] = {}
-        for target in evaluator.list_targets(deadline=deadline, top_targets=top_targets):
-            groups.setdefault(target.identity, []).append(target)
-        return groups
+        return group_items(
+            evaluator.list_targets(deadline=deadline, top_targets=top_targets), lambda target: target.identity
+        )
 
     def _iter_pairs(
         self, old_targets: Mapping[object, list[Target]], new_targets: Mapping[object, list[Target]]
@@ -263,8 +263,8 @@ def _pair_namesakes(
         lambda _target: None,
     ]
     for build_key in key_functions:
-        old_groups = _group_by_key(old_targets, build_key)
-        new_groups = _group_by_key(new_targets, build_key)
+        old_groups = group_items(old_targets, build_key)
+        new_groups = group_items(new_targets, build_key)
         pairs = [
             (group[0], new_groups[key][0])
             for key, group in old_groups.items()
@@ -276,15 +276,6 @@ def _pair_namesakes(
         new_targets = [target for target in new_targets if target not in paired_targets]
     yield from ((target, None) for target in old_targets)
     yield from ((None, target) for target in new_targets)
-
-
-def _group_by_key(
-    targets: Sequence[Target], build_key: Callable[[Target], object]
-) -> dict[object, list[Target]]:
-    groups: dict[object, list[Target]] = {}
-    for target in targets:
-        groups.setdefault(build_key(target), []).append(target)
-    return groups
 
 
 def _can_affect_kubernetes(base: Evaluator, paths: frozenset[str]) -> bool:

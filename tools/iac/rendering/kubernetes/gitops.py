@@ -12,11 +12,11 @@ from dataclasses import replace
 
 from interlock.core.errors import BadInput
 from interlock.core.formats.file_tree import Files
+from interlock.core.formats.mappings import group_items
 from interlock.tools.iac.rendering.basis.model import (
     Evaluation,
     FailedTarget,
     GeneratedApplication,
-    Setting,
     Target,
     Unsupported,
 )
@@ -37,9 +37,7 @@ from interlock.tools.iac.rendering.kubernetes.kustomize import FLUX_GROUP
 
 
 def map_deploying_objects(parent: Target, evaluation: Evaluation) -> dict[str, DeployingObject]:
-    settings_by_subject: dict[str, list[Setting]] = {}
-    for setting in evaluation.settings:
-        settings_by_subject.setdefault(setting.subject, []).append(setting)
+    settings_by_subject = group_items(evaluation.settings, lambda setting: setting.subject)
     parent_values = settings_by_subject.get(VALUES_SUBJECT, [])
     return {
         subject: DeployingObject(parent, manifest, settings_by_subject.get(subject, []), parent_values)

@@ -7,6 +7,7 @@ from collections.abc import Mapping
 
 from pydantic import JsonValue
 
+from interlock.core.formats.mappings import group_items
 from interlock.index.code.model import CodeAttribute
 from interlock.index.code.yaml_attributes import iter_yaml_attributes
 from interlock.tools.iac.rendering.basis.layers import Layer, get_leaf_name, is_same_scalar, iter_leaves
@@ -23,9 +24,7 @@ def build_template_layer(
     The line is 0 if there is none, or if several branches of the template could have produced the value.
     """
     lines = text.split("\n")
-    attributes: dict[str, list[CodeAttribute]] = {}
-    for attribute in iter_yaml_attributes(lines, 1, len(lines)):
-        attributes.setdefault(attribute.key, []).append(attribute)
+    attributes = group_items(iter_yaml_attributes(lines, 1, len(lines)), lambda attribute: attribute.key)
     assignments = {}
     for key, steps, value in iter_leaves(values):
         names = ".".join(step for step in steps if isinstance(step, str))

@@ -14,6 +14,7 @@ from pydantic import JsonValue
 
 from interlock.core.cancellation import map_in_threads
 from interlock.core.formats.deployment_files import CHART_FILE_NAME
+from interlock.core.formats.mappings import group_items
 from interlock.core.progress import report_progress
 from interlock.core.redaction.terraform_code import is_secret_argument
 from interlock.tools.iac.rendering.basis.environments import remove_environment
@@ -91,9 +92,7 @@ def list_units(tree: Tree, environments: Sequence[str], deadline: float) -> list
         if target.folder not in remote_folders or deployments.rate_target(target) != "guessed"
     ]
     units: dict[tuple[str, str], Unit] = {}
-    namesakes: dict[tuple[str, str, str], list[Target]] = {}
-    for target in targets:
-        namesakes.setdefault(target.identity, []).append(target)
+    namesakes = group_items(targets, lambda target: target.identity)
     for target in targets:
         unit = units.setdefault(
             (target.deployer, target.unit), Unit(tree, target.deployer, target.unit, is_deployed=False)
