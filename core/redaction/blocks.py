@@ -9,7 +9,7 @@ from typing import NamedTuple
 from interlock.core.redaction.values import find_line_start
 
 _MAX_MARGIN_BYTES = 256
-_MARGIN_PATTERN = re.compile(rb"(?:[ \t+~#>-]|\* |\d++\. )*+")
+_MARGIN_PATTERN = re.compile(rb"(?:[ \t+~#>-]|\* |\d++[.)] )*+")
 """Indentation, with the signs of a diff, a comment and a bullet."""
 _PREFIX_PART_PATTERN = re.compile(rb"(?P<number> *+\d++)|(?P<separator>[:-])|.")
 """From line to line, a prefix changes its numbers, and grep also changes its separator."""

@@ -43,6 +43,9 @@ _JOINED_KEY_PATTERN = re.compile(rb"[\w.-]++[:=](?=[^=/])")
 """A key with no space before its value, as in `admin=value` and Go's `map[admin:value]`."""
 _COMMENT_WORD_PATTERN = re.compile(rb"""[^\s,;:="'`()]++(?<!\.)|[^\s,;:="'`().]++""")
 _SETTING_SIGN_PATTERN = re.compile(rb"""[="'{]|map\[""")
+_BASE64_PATTERN = re.compile(r"[A-Za-z\d+/]{22,}+={0,2}")
+_PINNED_NAME_PATTERN = re.compile(r"[\w.:/-]++@(?:sha256:[\da-f]{64}|[\da-f]{40})")
+"""An image with its digest, or a CI action with its commit."""
 _PLURAL_PATTERN = re.compile(r"(secret|token)s", re.IGNORECASE)
 _ITEM_END_PATTERN = re.compile(rb"[ \t]*+(?:[,#\r\n]|\\n|\](?!\()|\Z)")
 
@@ -112,7 +115,7 @@ def _find_block_secrets(
                 yield from _find_secrets_in_comment(raw, name, token.span("comment"))
             if token["key"] is None and (token["text"] or token["word"]):
                 follows_bullet = token.start() == line_start and raw.endswith(
-                    (b"- ", b"* ", b". "), 0, line_start
+                    (b"- ", b"* ", b". ", b") "), 0, line_start
                 )
                 is_whole = _ITEM_END_PATTERN.match(raw, token.end()) is not None
                 is_item = is_list and is_whole and (depth == 1 if has_brackets else follows_bullet)
@@ -146,13 +149,21 @@ def _is_secret(name: str, value: str, *, is_item: bool, is_setting: bool) -> boo
         holds_passwords = name.lower().endswith("passwords")
         is_suspect = holds_passwords or guards.is_uuid(value) or guards.is_secret_looking(value)
     elif is_item or (is_setting and _holds_secrets(name)):
-        name = _make_singular(name) if is_setting else name
-        is_suspect = guards.is_password_looking(value.replace("@", "")) and not guards.is_kubernetes_name(
-            value
-        )
+        may_hold_uuids = is_setting and name.lower().endswith(("keys", "passwords"))
+        name = _make_singular(name) if is_setting or _BASE64_PATTERN.fullmatch(value) else name
+        is_suspect = _is_generated_or_typed(value) or (may_hold_uuids and guards.is_uuid(value))
     else:
         return False
     return is_suspect and should_redact_value(name, value, quoted=False)
+
+
+def _is_generated_or_typed(value: str) -> bool:
+    if _BASE64_PATTERN.fullmatch(value) and (
+        value.endswith("=") or guards.is_random_looking(re.sub("[+/]", "", value))
+    ):
+        return True
+    is_name = guards.is_kubernetes_name(value) or _PINNED_NAME_PATTERN.fullmatch(value) is not None
+    return not is_name and guards.is_password_looking(value.replace("@", ""))
 
 
 RULES: tuple[Rule, ...] = (

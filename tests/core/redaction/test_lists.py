@@ -44,6 +44,12 @@ def test_each_item_is_hidden_and_the_next_list_stays(layout, name, secrets):
     assert Redactor().clean_text(redacted) == redacted
 
 
+@pytest.mark.parametrize("layout", LAYOUTS)
+@given(key=st.uuids(version=4))
+def test_a_uuid_among_keys_is_hidden(layout, key):
+    assert str(key) not in Redactor().clean_text(LAYOUTS[layout]({"app": {"api_keys": [str(key)]}}))
+
+
 @pytest.mark.parametrize("prefix", ["2027-01-08T10:00:{}Z ", "values.yaml:{}:", "web-1  | ", "{:6}\t"])
 @pytest.mark.parametrize("layout", ["YAML", "indented JSON", "HCL"])
 @given(name=st.sampled_from(NAMES), secrets=st.lists(SECRETS, min_size=1, max_size=5))
@@ -72,6 +78,9 @@ def test_a_prefix_on_each_line_changes_nothing(prefix, layout, name, secrets):
         "password = ${NEW} ; was Zq8mango\n",
         "Old passwords:\n* Zq8mango\n",
         '[passwords]\nana: Zq8mango\nbo = """\nZq8mango\n"""\n',
+        "secrets:\n  db: Zq8mango/4k/GM1tlhc7Rg==\n",
+        "Client secrets:\n- Zq8mango/4k/GM1tlhc7Rg==\n",
+        "API keys:\n1) Zq8mango\n",
         "secrets:\n  stripe: Zq8mango4Xw9Kp\n",
         "password: ${NEW}  # was Zq8mango.\n",
         "  token = var.token // old: Zq8mango\n",
@@ -109,6 +118,8 @@ def test_comments_anchors_and_continued_lines_show_no_secret(text):
         "[credential]\nhelper = store\n[user]\nname = Build2027\n",
         "password: ${NEW}  # IMPORTANT! See INC0012345 and https://wiki.example.com/d/Xk9mPq2vLw7R\n",
         "[secrets]\nfile = app.env\n\nThen deploy Build2027\n",
+        f"scan-secrets:\n  steps:\n  - uses: actions/checkout@{'1b7d' * 10}\n  image: team/scan@sha256:{'1b7d' * 16}\n",
+        "external-secrets:\n  tenant: 550e8400-e29b-41d4-a716-446655440000\n",
         "max_tokens: 4096  # for Model2027\n",
         "imagePullSecrets:\n- regcred\n",
         "secrets:\n  - db_password\n  - api_key\n",
