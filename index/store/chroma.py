@@ -125,11 +125,6 @@ class ChromaMirror:
             del self.__dict__["_client"]
         self.__dict__.pop("_collection", None)
 
-    def count_vectors(self) -> int:
-        """Return the number of vectors in the collection."""
-        with translate_chroma_errors(self._location):
-            return int(self._collection.count())
-
     @cached_property
     def _client(self) -> ClientAPI:
         return self._connect()

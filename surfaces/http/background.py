@@ -39,7 +39,7 @@ from interlock.core.errors import InterlockError, StoreFailed
 from interlock.core.history.settings import HistorySettings
 from interlock.core.history.store import HistoryStore, list_recorded_clusters
 from interlock.core.http.outbound import OutboundClient, build_bearer_header
-from interlock.core.messaging.leased_jobs import Job, JobKind, JobQueue, run_next_job
+from interlock.core.messaging.leased_jobs import Job, JobKind, JobQueue
 from interlock.core.messaging.work_queue import WorkQueue
 from interlock.core.store import Store, key_value
 from interlock.core.store.retention import Retention
@@ -83,11 +83,6 @@ class BackgroundJobs:
         for kind in self._kinds:
             queue.jobs.register_kind(kind)
         queue.jobs.register_routine(self._run_routine, _ROUTINE_INTERVAL)
-
-    def run_due_jobs(self) -> list[str]:
-        """Run the due jobs in this thread. Return their names, including those of the jobs that failed."""
-        self._create_jobs()
-        return [kind.name for kind in self._kinds if run_next_job(kind, self._runtime.store, self._clock)]
 
     def _run_routine(self) -> None:
         try:

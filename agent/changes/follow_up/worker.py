@@ -82,10 +82,6 @@ class FollowUpWorker:
         self._start_follow_ups()
         return run_next_job(self._step_kind, self._runtime.store, self._clock)
 
-    def run_next_second_look(self) -> bool:
-        """Investigate one symptom that has outlasted its fix, in this thread. Return whether one was due."""
-        return run_next_job(self._second_look_kind, self._runtime.store, self._clock)
-
     def end_follow_up(self, change: Change, progress: Progress) -> None:
         """Store the last progress of a change that is not checked, and tell its conversation."""
         with self._runtime.store.write() as connection:

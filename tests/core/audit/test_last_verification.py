@@ -20,6 +20,7 @@ from interlock.surfaces.http.metrics import ServiceMetrics
 from tests.core.audit.conftest import AT
 from tests.fakes.small_cluster import SmallCluster
 from tests.support.database.migrated import migrated
+from tests.support.due_jobs import run_due_jobs
 
 
 @pytest.mark.parametrize(
@@ -68,9 +69,9 @@ def test_the_page_follows_the_job_and_the_doctor_verifies_everything(tmp_path):
             return [finding.state for finding in findings if finding.name == "record"]
 
         def run_jobs(clock):
-            BackgroundJobs(
-                runtime, clock, ServiceMetrics(), SignInAuditor(runtime.audit.note, clock)
-            ).run_due_jobs()
+            run_due_jobs(
+                BackgroundJobs(runtime, clock, ServiceMetrics(), SignInAuditor(runtime.audit.note, clock))
+            )
 
         tomorrow = SystemClock().now() + timedelta(hours=25)
         JobQueue(runtime.store, SystemClock(), "old").ensure_job_exists(

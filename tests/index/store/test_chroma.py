@@ -49,13 +49,13 @@ def mirror(request: pytest.FixtureRequest) -> Callable[[IndexOptions, Source], C
 def test_the_server_holds_what_the_ledger_holds(write: Write, ways: IndexOptions, mirror: Mirror) -> None:
     root = write({"a.md": PAGE.format("limpet"), "b.md": PAGE.format("whelk")})
     maintenance.build_source_index(Source(root), ways)
-    assert mirror(ways, Source(root)).count_vectors() == 4
+    assert mirror(ways, Source(root))._collection.count() == 4
     (root / "a.md").unlink()
     write({"c.md": PAGE.format("conch")})
     maintenance.build_source_index(Source(root), ways)
-    assert mirror(ways, Source(root)).count_vectors() == 4
+    assert mirror(ways, Source(root))._collection.count() == 4
     maintenance.build_source_index(Source(root), ways)
-    assert mirror(ways, Source(root)).count_vectors() == 4
+    assert mirror(ways, Source(root))._collection.count() == 4
 
 
 def test_strays_are_removed_and_what_is_missing_is_added(
@@ -63,7 +63,7 @@ def test_strays_are_removed_and_what_is_missing_is_added(
 ) -> None:
     source = Source(write({"a.md": PAGE.format("limpet")}))
     maintenance.build_source_index(source, replace(ways, vector_store_factory=lambda _s, _m: None))
-    assert mirror(ways, source).count_vectors() == 0
+    assert mirror(ways, source)._collection.count() == 0
     mirror(ways, source).add_vectors([(b"stray", b"\0\0\x80?" * 64, "gone.md")])
     maintenance.build_source_index(source, ways)
     found = mirror(ways, source).find_nearest_neighbors([1.0] * 64, 10)
@@ -78,8 +78,8 @@ def test_another_model_gets_a_collection_of_its_own_and_the_old_one_goes(
     maintenance.build_source_index(source, ways)
     other = replace(ways, embedder=Words("words-2", 16))
     maintenance.build_source_index(source, other)
-    assert mirror(other, source).count_vectors() == 2
-    assert mirror(ways, source).count_vectors() == 0
+    assert mirror(other, source)._collection.count() == 2
+    assert mirror(ways, source)._collection.count() == 0
 
 
 def test_a_search_asks_the_server_for_what_is_near(write: Write, ways: IndexOptions, mirror: Mirror) -> None:
@@ -107,7 +107,7 @@ def test_a_search_asks_the_server_for_what_is_near(write: Write, ways: IndexOpti
     asked.refresh_index(scan_folders=True)
     assert asked.limits == ()
     asked.close()
-    assert mirror(ways, source).count_vectors() == 42
+    assert mirror(ways, source)._collection.count() == 42
 
 
 def test_a_server_that_is_away_costs_meaning_and_not_the_search(
@@ -136,7 +136,7 @@ def test_a_server_that_is_away_costs_meaning_and_not_the_search(
     with pytest.raises(Unreachable, match="Chroma at"):
         maintenance.build_source_index(source, away)
     maintenance.build_source_index(source, ways)
-    assert mirror(ways, source).count_vectors() == 2
+    assert mirror(ways, source)._collection.count() == 2
 
 
 def test_a_folder_of_chroma_is_a_copy_that_the_writer_keeps(
@@ -150,5 +150,5 @@ def test_a_folder_of_chroma_is_a_copy_that_the_writer_keeps(
     maintenance.build_source_index(source, kept)
     assert ways.embedder is not None
     copy = create_chroma_mirror(source.id, format_embedding_model_id(ways.embedder), path=place)
-    assert (copy.count_vectors(), copy.serves_searches) == (2, False)
+    assert (copy._collection.count(), copy.serves_searches) == (2, False)
     copy.close()

@@ -13,6 +13,7 @@ from interlock.core.clock import SystemClock
 from interlock.surfaces.auth.signins import SignInAuditor
 from interlock.surfaces.http.background import BackgroundJobs
 from interlock.surfaces.http.metrics import ServiceMetrics
+from tests.support.due_jobs import run_due_jobs
 
 Serve = Callable[..., Any]
 ASK = "/api/v1/ask"
@@ -150,7 +151,7 @@ def test_the_service_seals_the_record_by_itself(serve: Serve) -> None:
         client.post(ASK, json=QUESTION)
         signins = SignInAuditor(service.runtime.audit.note, SystemClock())
         work = BackgroundJobs(service.runtime, SystemClock(), ServiceMetrics(), signins)
-        work.run_due_jobs()
+        run_due_jobs(work)
         from interlock.core.audit.factory import read_verified_checkpoints
         from interlock.core.audit.settings import AuditSettings
 

@@ -26,6 +26,7 @@ from interlock.surfaces.serve_settings import ServeSettings
 from interlock.surfaces.service.app import create_app
 from tests.fakes.collector import Endpoint, collecting
 from tests.support.database.migrated import migrated
+from tests.support.due_jobs import run_due_jobs
 from tests.support.processes import wait_for
 
 pytestmark = pytest.mark.system
@@ -171,7 +172,7 @@ def test_a_broken_record_raises_one_alarm_everywhere_and_reads_go_on(
     runtime = opened(audit={"push": {"url": collector.url, "format": form}})
     signins = SignInAuditor(runtime.audit.note, FixedClock(AT))
     work = BackgroundJobs(runtime, SystemClock(), ServiceMetrics(), signins)
-    work.run_due_jobs()
+    run_due_jobs(work)
     for number in range(3):  # the SIEM has none of these yet
         runtime.audit.append("turn", {"n": number})
     store = runtime.store
@@ -181,7 +182,7 @@ def test_a_broken_record_raises_one_alarm_everywhere_and_reads_go_on(
     for _ in range(2):
         with store.write() as connection:
             connection.execute(text("UPDATE job SET due_at = '2000' WHERE name = 'verify'"))
-        assert "verify" in work.run_due_jobs()
+        assert "verify" in run_due_jobs(work)
     (alarm,) = [line for line in _lines(collector) if "audit.broken" in line]
     assert "record 2 was changed after it was written" in alarm
     assert read_last_audit_problem(store) == "record 2 was changed after it was written"

@@ -18,6 +18,7 @@ from tests.fakes.changing import ANA, BO, bundle, sections
 from tests.fakes.changing_kube import changing_kube
 from tests.fakes.http_service import served
 from tests.support.demo_runtime import opened
+from tests.support.due_jobs import run_next_second_look
 from tests.support.follow_ups import list_stages
 from tests.support.measured_fixes import STEP, SYMPTOM, Shop
 
@@ -73,7 +74,7 @@ def test_a_useless_fix_is_investigated_again_and_nothing_more_is_requested(shop)
     shop.call = ("request_change", {**STEP, "reason": "once more"})
     client = shop.runtime.approvals.change_client
     worker = FollowUpWorker(shop.runtime, client, FixedClock(clock.now))
-    assert [worker.run_next_second_look(), worker.run_next_second_look()] == [True, False]
+    assert [run_next_second_look(worker), run_next_second_look(worker)] == [True, False]
     assert "still failing" in list_follow_up_turns(shop.runtime, change.id)[-1].question
     assert "nobody asked for a change" in shop.tool_results[-1]
     assert len(client.list_visible_changes(Principal(ANA))) == 1

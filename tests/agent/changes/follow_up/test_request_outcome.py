@@ -22,6 +22,7 @@ from tests.fakes.databricks_groups import DatabricksGroup
 from tests.fakes.json_documents import DocumentServer
 from tests.support.declared_requests import ARGS, ENDED, open_harness
 from tests.support.demo_runtime import ask
+from tests.support.due_jobs import run_next_second_look
 from tests.support.follow_ups import FollowUpClock
 
 pytestmark = pytest.mark.system
@@ -298,5 +299,5 @@ def test_a_model_offers_the_request_and_is_asked_about_a_second_failure(open_har
     desk.airflow.attempt = 2
     clock = FollowUpClock(desk.runtime)
     assert read_message(clock, change).startswith("Failed: run retry")
-    assert FollowUpWorker(desk.runtime, desk.client, FixedClock(clock.now)).run_next_second_look()
+    assert run_next_second_look(FollowUpWorker(desk.runtime, desk.client, FixedClock(clock.now)))
     assert "Why did this newest attempt fail?" in str(model_inputs)

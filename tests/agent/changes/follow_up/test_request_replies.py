@@ -23,6 +23,7 @@ from tests.fakes.slack_server import running_slack
 from tests.fakes.slack_workspace import TEAM
 from tests.support.declared_requests import open_harness
 from tests.support.demo_runtime import ask
+from tests.support.due_jobs import run_next_second_look
 from tests.support.follow_ups import FollowUpClock
 from tests.surfaces.slack.conftest import furnished, settings_for
 
@@ -114,7 +115,7 @@ def test_the_requester_alone_gets_an_explanation_that_the_channel_may_not_see(op
     desk.airflow.attempt = 2
     clock = FollowUpClock(desk.runtime)
     clock.passes(3, change.id)
-    assert FollowUpWorker(desk.runtime, desk.client, FixedClock(clock.now)).run_next_second_look()
+    assert run_next_second_look(FollowUpWorker(desk.runtime, desk.client, FixedClock(clock.now)))
     channel_text = str(deliver_messages(desk, slack))
     assert channel_text.count("was read: it failed") == 1 and "labels" not in channel_text
     (explanation,) = deliver_messages(desk, slack, "DUANA")
