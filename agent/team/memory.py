@@ -41,6 +41,7 @@ from interlock.agent.incidents.record import list_conversation_changes
 from interlock.agent.incidents.settings import AlertsSettings
 from interlock.agent.incidents.store import IncidentStore
 from interlock.agent.incidents.view import HIDDEN_REVISION_TEXT, IncidentViewer, list_incident_calls
+from interlock.agent.intake.model import read_stored_question
 from interlock.agent.intake.speakers import is_service_id, list_answer_authors
 from interlock.agent.team.conversation_access import IS_OPEN_TO_ALL, build_reader_condition
 from interlock.agent.team.feedback import FeedbackServices
@@ -75,6 +76,7 @@ class Occurrence:
     conversation: str
     at: datetime
     title: str
+    cluster: str
     ended_at: datetime | None = None
     cause: str = ""
     fix: str = ""
@@ -226,7 +228,8 @@ class IncidentMemory:
         answers = [turn for turn in open_turns if is_indexed_by_number[turn.number] or _is_revision(turn)]
         if not answers:
             return None
-        occurrence = Occurrence("", conversation, parse_time(answers[0].at), "reported in chat")
+        cluster = read_stored_question(answers[0]).cluster or self._runtime.clusters.default
+        occurrence = Occurrence("", conversation, parse_time(answers[0].at), "reported in chat", cluster)
         occurrence.is_private = private_turn is not None
         findings = [turn for turn in answers if _is_revision(turn) or not turn.answer.note]
         if findings and not self._add_cause(occurrence, _select_chat_findings(findings)):
@@ -333,7 +336,9 @@ def _select_chat_findings(findings: Sequence[Turn]) -> list[Turn]:
 def _build_recurrence(incident: Incident, start: datetime, end: datetime) -> Occurrence:
     event_by_kind = {event.kind: event for event in incident.events if start < event.at <= end}
     began_at = max(start, incident.opened_at)
-    occurrence = Occurrence(incident.id, incident.thread_conversation, began_at, incident.title)
+    occurrence = Occurrence(
+        incident.id, incident.thread_conversation, began_at, incident.title, incident.cluster
+    )
     if "resolved" in event_by_kind:
         occurrence.ended_at = event_by_kind["resolved"].at
     return occurrence
