@@ -14,7 +14,7 @@ from __future__ import annotations
 import errno
 import hashlib
 import pkgutil
-from collections.abc import Callable, Iterable, Mapping, Sequence
+from collections.abc import Callable, Iterable, Mapping
 from copy import copy, deepcopy
 from dataclasses import dataclass, field, replace
 from functools import cache, lru_cache
@@ -142,17 +142,10 @@ def _get_cached_args_schema(args_model: type[Args]) -> dict[str, Any]:
     return args_model.model_json_schema()
 
 
-def build_tool_schema(tool: Tool[Any], clusters: Sequence[str] = ()) -> dict[str, Any]:
-    """Build the JSON schema of a tool's arguments.
-
-    If `clusters` is given, the `cluster` argument is limited to those names.
-    """
+def build_tool_schema(tool: Tool[Any]) -> dict[str, Any]:
+    """Build the JSON schema of a tool's arguments."""
     args_model: type[Args] = tool.args
-    json_schema = deepcopy(_get_cached_args_schema(args_model))
-    cluster_property = json_schema.get("properties", {}).get("cluster")
-    if cluster_property is not None and clusters:
-        cluster_property["enum"] = ["", *clusters]
-    return json_schema
+    return deepcopy(_get_cached_args_schema(args_model))
 
 
 @dataclass(frozen=True)

@@ -91,11 +91,6 @@ class ChangeAssessment(StrictModel):
         """Whether the change is high risk."""
         return any(finding.is_harm for finding in self.findings)
 
-    @property
-    def is_final(self) -> bool:
-        """Whether a part of the change cannot be undone."""
-        return any(finding.is_final for finding in self.findings)
-
     def __add__(self, other: ChangeAssessment) -> ChangeAssessment:
         return self.from_findings((*self.findings, *other.findings), (*self.namespaces, *other.namespaces))
 

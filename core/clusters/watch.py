@@ -72,7 +72,6 @@ class WatchedObject:
     namespace: str
     name: str
     uid: str
-    resource_version: str
     compressed_json: bytes
     index_text: str | None = None
     """The `key` and the words with a dot. None for a resource that is not indexed, or for too many words."""
@@ -329,7 +328,6 @@ def _trim_and_compress(resource_type: ResourceType, raw_object: dict[str, Any]) 
         sys.intern(namespace),
         name,
         metadata.get("uid", ""),
-        metadata.get("resourceVersion", ""),
         zlib.compress(json_text, 1),
         index_text=_build_index_text(f"{namespace}/{name}", json_text) if is_indexed else None,
     )

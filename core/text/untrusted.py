@@ -26,11 +26,6 @@ class Untrusted:
     def __init__(self, text: str) -> None:
         self._Untrusted__text = text
 
-    @classmethod
-    def from_bytes(cls, raw: bytes) -> Untrusted:
-        """Wrap received bytes as untrusted text. Bytes that are not valid UTF-8 become U+FFFD."""
-        return cls(raw.decode("utf-8", errors="replace"))
-
     def __len__(self) -> int:
         return len(self._Untrusted__text)
 

@@ -81,15 +81,14 @@ class Remote:
 class Checkout:
     """The files of a repository at `commit`, written to `path`.
 
-    `left_out` lists the omitted paths. `is_stale` is true if the attempt to fetch updates failed. `notes`
-    describe the omitted files and the failed fetch.
+    `is_stale` is true if the attempt to fetch updates failed. `notes` describe the omitted files and the
+    failed fetch.
     """
 
     path: Path
     commit: str
     url: str
     notes: tuple[str, ...] = ()
-    left_out: tuple[str, ...] = ()
     is_stale: bool = False
 
 
@@ -135,7 +134,6 @@ def opened(source: Remote, cache_dir: Path, *, fetch: bool = True) -> Checkout:
             commit,
             _strip_url_credentials(source.url),
             (*notes, *omission_notes),
-            tuple(omitted_paths),
             bool(notes),
         )
 

@@ -60,18 +60,16 @@ class FusedScores:
     section_scores: Scores
 
 
-def fuse_ranking_scores(
-    features: RankingFeatures, dense_weight: float = DENSE_WEIGHT, phrase_weight: float = PHRASE_WEIGHT
-) -> FusedScores:
+def fuse_ranking_scores(features: RankingFeatures) -> FusedScores:
     """Combine the ranking features into one score for each page and each section."""
     import numpy as np
 
     section_scores = features.section_scores
     if features.phrase_scores is not None:
-        section_scores = section_scores + phrase_weight * features.phrase_scores
+        section_scores = section_scores + PHRASE_WEIGHT * features.phrase_scores
     if features.similarities is not None:
         relevant_similarities = np.where(features.similarities >= MIN_SIMILARITY, features.similarities, 0)
-        section_scores = section_scores + dense_weight * features.query_weight * relevant_similarities
+        section_scores = section_scores + DENSE_WEIGHT * features.query_weight * relevant_similarities
     page_scores = features.page_scores + features.name_scores + features.front_matter_scores
     best_section_scores = (
         np.maximum.reduceat(section_scores, features.first_sections)

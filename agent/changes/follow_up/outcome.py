@@ -76,7 +76,7 @@ def evaluate_change_outcome(
     """
     deadline = (progress.judged_since or now) + timeouts.grace_period
     gone_at = progress.gone_at
-    progress = _record_observation(progress, observation, other_problem, now)
+    progress = _record_observation(progress, observation, other_problem)
     if observation.state == "gone" and not other_problem:
         if gone_at:
             deadline = _get_watch_start(progress, gone_at) + timeouts.watch_period
@@ -174,7 +174,7 @@ def record_check_after_verdict(
     progress: Progress, observation: SymptomObservation, other_problem: str, now: datetime
 ) -> Progress:
     """Return the progress of a change with a bad verdict after one more check. The verdict stays."""
-    progress = _record_observation(progress, observation, other_problem, now)
+    progress = _record_observation(progress, observation, other_problem)
     if observation.state != "gone" or other_problem:
         return progress
     if progress.clean_since is None:
@@ -183,9 +183,7 @@ def record_check_after_verdict(
     return _record_symptom_end(progress, progress.stage or "unknown", text, now)
 
 
-def _record_observation(
-    progress: Progress, observation: SymptomObservation, other_problem: str, now: datetime
-) -> Progress:
+def _record_observation(progress: Progress, observation: SymptomObservation, other_problem: str) -> Progress:
     updates: dict[str, object] = {
         "last_state": observation.state,
         "is_last_check_clean": observation.state == "gone",

@@ -89,7 +89,7 @@ def test_keys_and_headers_are_masked_and_known_to_the_redactor(tmp_path: Path) -
 
 def test_tool_schemas_keep_their_arguments_and_lose_what_providers_reject() -> None:
     for tool in load_all_tools().values():
-        full = build_tool_schema(tool, ["prod"])
+        full = build_tool_schema(tool)
         plain = to_portable_schema(full)
         assert plain["properties"].keys() == full["properties"].keys()
         assert plain.get("required") == full.get("required")

@@ -48,7 +48,3 @@ def test_equality_joining_and_copying_stay_untrusted() -> None:
     assert len({Untrusted("a"), Untrusted("a")}) == 1
     assert copy.deepcopy(TEXT) is TEXT
     assert copy.copy(TEXT) is TEXT
-
-
-def test_bytes_that_are_not_utf8_are_taken_with_replacement() -> None:
-    assert Untrusted.from_bytes(b"\xffok") == Untrusted("\ufffdok")

@@ -44,7 +44,6 @@ class RunbookPage:
     title: str = ""
     headings: tuple[str, ...] = ()
     alerts: tuple[str, ...] = ()
-    services: tuple[str, ...] = ()
     actions: tuple[str, ...] = ()
     owner: str = ""
     last_reviewed: str = ""

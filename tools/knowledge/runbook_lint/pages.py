@@ -79,7 +79,6 @@ def parse_runbook_page(folder: Path, path: str, lines: Sequence[str]) -> Runbook
         title=outline.title,
         headings=tuple(block.heading_path[-1] for block in outline.blocks if block.heading_path),
         alerts=outline.meta.alerts,
-        services=outline.meta.services,
         actions=list_declared_action_names(front_matter),
         owner=(outline.meta.owner or "").strip(),
         has_owner=bool(outline.meta.owner) or has_owner_field,

@@ -23,7 +23,6 @@ from interlock.core.messaging.events import Event
 from interlock.core.settings import Settings
 from interlock.replay.manifest import Replay
 from interlock.replay.server import create_replay_server
-from interlock.tools.registry import build_tool_schema, load_all_tools
 
 ANA = Principal("local:ana")
 Json = dict[str, Any]
@@ -182,17 +181,6 @@ def test_a_tool_refuses_a_cluster_that_is_not_there(fleet: Fleet) -> None:
             fleet.runtime.call_tool(name, {**args, "cluster": "prod-eh"})
         assert "did you mean 'prod-eu'" in str(raised.value.hint)
         assert "configured: prod-eu, prod-us, staging" in str(raised.value.hint)
-
-
-def test_the_schema_of_every_tool_lists_the_clusters(fleet: Fleet) -> None:
-    clusters = fleet.runtime.calls(ANA, "").cluster_names
-    asked = [
-        build_tool_schema(tool, clusters)["properties"]["cluster"]
-        for tool in load_all_tools().values()
-        if "cluster" in tool.args.model_fields
-    ]
-    assert len(asked) >= 10
-    assert all(one["enum"] == ["", "prod-eu", "prod-us", "staging"] for one in asked)
 
 
 def test_a_cluster_that_is_down_fails_only_what_is_asked_of_it(fleet: Fleet) -> None:

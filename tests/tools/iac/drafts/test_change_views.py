@@ -85,7 +85,7 @@ def test_every_view_shows_an_upgrade_from_the_rendering_of_its_review(repository
         ChangeReview
     )
     assert (review.author_claim, review.is_fork) == ("Upgrade the till", None)
-    assert tuple(package.version for package in review.packages) == VERSIONS
+    assert tuple(package.version for package in review.preview.packages) == VERSIONS
     (reviewed_change,) = runtime.knowledge.loaded_changes.values()
     commit_files(repository, APPLICATION)
     text_by_path = {

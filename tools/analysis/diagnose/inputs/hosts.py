@@ -20,11 +20,6 @@ class Peer:
     service: ObjectRef | None = None
     workloads: tuple[ObjectRef, ...] = ()
 
-    @property
-    def address(self) -> str:
-        """`host:port`, or only the host if the port is unknown."""
-        return f"{self.host}:{self.port}" if self.port else self.host
-
 
 def is_cluster_internal_host(host: str, context: Observations, namespace: str) -> bool:
     """Return whether the host name can only be a cluster-internal name.

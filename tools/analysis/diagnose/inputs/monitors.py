@@ -34,7 +34,6 @@ class MonitorView:
     raw_state: str
     searchable_text: str
     name_and_query: str = ""
-    message: str = ""
     since: datetime | None = None
     suppression: str = ""
 
@@ -85,7 +84,6 @@ def read_monitors(
             monitor.suppression if monitor.is_inhibited_notice else monitor.state,
             " ".join((monitor.name, monitor.query, monitor.message, *monitor.tags)),
             f"{monitor.name} {monitor.query}",
-            monitor.message,
             parse_time_or_none(monitor.since),
             monitor.suppression,
         )

@@ -7,7 +7,7 @@ from typing import Literal
 
 from pydantic import Field
 
-from interlock.core.drafts.preview import ChangePreview, FileDiff, UnitEffect, UsedPackage
+from interlock.core.drafts.preview import ChangePreview, FileDiff, UnitEffect
 from interlock.core.settings_files import describe_settings_edits
 from interlock.core.strict_model import StrictModel
 from interlock.core.text.wording import format_count, format_name_list
@@ -124,10 +124,6 @@ class ChangeReview(ToolData):
     """The start of the title and description, or of the commit messages. Nothing proves it."""
     is_fork: bool | None = None
     """None if no forge said where the change comes from."""
-
-    @property
-    def packages(self) -> tuple[UsedPackage, ...]:
-        return self.preview.packages
 
     @property
     def team_plan_problems(self) -> list[str]:

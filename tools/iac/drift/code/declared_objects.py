@@ -159,7 +159,6 @@ class _Loader:
         self._redacted_evaluator = open_evaluator(redact=partial(redact_any_file, redact=redact))
         self._files = self._evaluator.files
         self._paths = paths
-        self._redact = redact
         self._declared = declared
 
     def iter_manifests(self, request: CodeRequest) -> Iterator[Manifest]:

@@ -32,7 +32,6 @@ class PlannedChange:
     type: str
     name: str
     module: str
-    provider: str
     mode: str
     action: Action
     create_first: bool
@@ -162,7 +161,6 @@ def _parse_resource_change(node: JsonView) -> PlannedChange:
         type=node.get_text("type"),
         name=node.get_text("name"),
         module=node.get_text("module_address"),
-        provider=node.get_text("provider_name"),
         mode=node.get_text("mode"),
         action=action,
         create_first=create_first,
