@@ -19,7 +19,7 @@ from interlock.core.redaction.marker_numbers import PERSONAL_MARKER_PATTERN
 from interlock.core.redaction.markers import MARKER_TEXT_PATTERN
 from interlock.index.chunks import RedactText
 from interlock.index.git import revisions
-from interlock.index.git.history import MAX_DIFF_LINES, Line, history
+from interlock.index.git.history import MAX_DIFF_LINES, Line, list_line_commits
 from interlock.index.git.redacted_versions import RedactedVersions
 from interlock.index.git.repository import Repository
 from interlock.index.git.revisions import FileChange, Revision
@@ -96,7 +96,7 @@ class CommitSearch:
     ) -> Iterator[CommitDiff]:
         """Yield the commits that changed a range of lines."""
         try:
-            commits = history(self._repository, path, start_line, end_line, limit=limit)
+            commits = list_line_commits(self._repository, path, start_line, end_line, limit=limit)
         except NotServed:
             self.notes.append("the lines could not be followed, so the commits of the whole file are shown")
             yield from self.iter_commits(CommitFilter(paths=(path,)))

@@ -57,7 +57,7 @@ class Commit:
     more: int = 0
 
 
-def history(
+def list_line_commits(
     repository: Repository, path: str, start: int, end: int | None = None, *, limit: int = 10
 ) -> list[Commit]:
     """Return at most `limit` commits that changed a range of lines, going back from the repository's commit.
@@ -65,10 +65,10 @@ def history(
     `path` is relative to the repository, and renames are followed. Without `end` only line `start` counts.
 
     Raises NotFound or BadInput if the file or the lines do not exist. Raises NotServed, PolicyDenied or
-    Unreachable if the repository cannot be read, or not in time.
+    Unreachable if the repository cannot be read, or not in time, or if the history is too long to read.
     """
     commit_separator = secrets.token_hex(8)
-    output, _ = repository.beginning(
+    output = repository.read(
         "log",
         *_LOG_OUTPUT_OPTIONS,
         f"--max-count={limit + 1}",

@@ -104,16 +104,6 @@ class Repository:
             )
         return finished_process.out
 
-    def beginning(self, *args: str) -> tuple[bytes, bool]:
-        """Run a git command, and return its output and whether that output was truncated.
-
-        It raises the same errors as `read`, except that long output is not an error.
-        """
-        finished_process = _run_sandboxed_git(
-            self.git_dir, self.common_dir, args, b"", TIMEOUT_SECONDS, MAX_OUTPUT_BYTES
-        )
-        return finished_process.out, finished_process.cut
-
 
 def repository_of(folder: Path) -> Repository | None:
     """Return the repository that contains `folder`, at the commit checked out there.

@@ -9,7 +9,7 @@ import pytest
 from interlock.core.errors import BadInput, NotFound, Unreachable
 from interlock.index.git import Remote, repository_of
 from interlock.index.git.clone import opened
-from interlock.index.git.history import history
+from interlock.index.git.history import list_line_commits
 from interlock.index.git.revisions import resolve_revision
 from tests.fakes.repositories import Repo
 
@@ -53,7 +53,7 @@ def test_the_laid_out_files_lead_to_their_history(repo: Repo, tmp_path: Path) ->
     assert repository is not None
     assert repository.commit == found.commit
     path = repository.inside(found.path / "d" / "a.yaml")
-    assert [c.subject for c in history(repository, path, 1)] == ["Two", "One"]
+    assert [c.subject for c in list_line_commits(repository, path, 1)] == ["Two", "One"]
 
 
 def test_a_branch_or_tag_can_be_named(repo: Repo, tmp_path: Path) -> None:

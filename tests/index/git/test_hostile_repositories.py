@@ -9,7 +9,7 @@ import pytest
 from interlock.core.errors import InterlockError, NotServed
 from interlock.index.git import Remote, repository_of
 from interlock.index.git.clone import opened
-from interlock.index.git.history import history
+from interlock.index.git.history import list_line_commits
 from tests.fakes.repositories import Repo
 
 pytestmark = pytest.mark.usefixtures("confinement")
@@ -77,7 +77,7 @@ def test_nothing_of_a_repository_is_run(
     trap["canary"].unlink()
 
     repository = repository_of(repo.path)
-    assert history(repository, "a.yaml", 1)
+    assert list_line_commits(repository, "a.yaml", 1)
     checkout = opened(Remote(repo.path.as_uri()), tmp_path / "cache")
     assert (checkout.path / "a.yaml").read_text().strip() in ("x", "y")
     assert not trap["canary"].exists()
