@@ -42,8 +42,9 @@ def find_key_margin(raw: bytes, key_start: int, key_end: int) -> KeyMargin:
     ):
         prefix = b""
     margin_start = line_start + len(prefix)
-    indent = _measure_margin(raw, margin_start)
-    return KeyMargin(prefix, indent, not raw[margin_start + indent : key_start].strip(b"\"'*"))
+    margin_end = margin_start + _measure_margin(raw, margin_start)
+    indent = len(re.split(rb"\d", raw[margin_start:margin_end])[0])  # An item's number does not indent it.
+    return KeyMargin(prefix, indent, not raw[margin_end:key_start].strip(b"\"'*"))
 
 
 def iter_block_lines(raw: bytes, start: int, end: int, key_margin: KeyMargin) -> Iterator[tuple[int, int]]:

@@ -44,8 +44,10 @@ _JOINED_KEY_PATTERN = re.compile(rb"[\w.-]++[:=](?=[^=/])")
 _COMMENT_WORD_PATTERN = re.compile(rb"""[^\s,;:="'`()]++(?<!\.)|[^\s,;:="'`().]++""")
 _SETTING_SIGN_PATTERN = re.compile(rb"""[="'{]|map\[""")
 _BASE64_PATTERN = re.compile(r"[A-Za-z\d+/]{22,}+={0,2}")
-_PINNED_NAME_PATTERN = re.compile(r"[\w.:/-]++@(?:sha256:[\da-f]{64}|[\da-f]{40})")
+_PINNED_NAME_PATTERN = re.compile(r"[\w.:/-]++@sha256:[\da-f]{64}|[\w-]++/[\w./-]++@[\da-f]{40}")
 """An image with its digest, or a CI action with its commit."""
+_NAMED_ID_PATTERN = re.compile(rb"""(?:(?<![A-Za-z])(?i:u{0,2}id)|I[dD])[\\"' ]*+[:=][\\"' ]*+\Z""")
+"""The end of a key such as `tenantId: `, whose UUID is no secret."""
 _PLURAL_PATTERN = re.compile(r"(secret|token)s", re.IGNORECASE)
 _ITEM_END_PATTERN = re.compile(rb"[ \t]*+(?:[,#\r\n]|\\n|\](?!\()|\Z)")
 
@@ -120,7 +122,9 @@ def _find_block_secrets(
                 is_whole = _ITEM_END_PATTERN.match(raw, token.end()) is not None
                 is_item = is_list and is_whole and (depth == 1 if has_brackets else follows_bullet)
                 for span in _list_value_spans(token, starts_line=token.start() == line_start and not is_item):
-                    if _is_secret(name, decode_byte_span(raw, *span), is_item=is_item, is_setting=is_setting):
+                    value = decode_byte_span(raw, *span)
+                    is_id = guards.is_uuid(value) and _NAMED_ID_PATTERN.search(raw, span[0] - 48, span[0])
+                    if not is_id and _is_secret(name, value, is_item=is_item, is_setting=is_setting):
                         yield SecretMatch(*span, infer_secret_kind(name), RANK_CONTEXT)
     return line_end
 
@@ -145,13 +149,14 @@ def _find_secrets_in_comment(raw: bytes, name: str, comment: Span) -> Iterator[S
 
 
 def _is_secret(name: str, value: str, *, is_item: bool, is_setting: bool) -> bool:
+    if is_setting and guards.is_uuid(value) and _holds_secrets(name):
+        return not guards.is_placeholder(value)
     if is_item and is_setting:
         holds_passwords = name.lower().endswith("passwords")
         is_suspect = holds_passwords or guards.is_uuid(value) or guards.is_secret_looking(value)
     elif is_item or (is_setting and _holds_secrets(name)):
-        may_hold_uuids = is_setting and name.lower().endswith(("keys", "passwords"))
         name = _make_singular(name) if is_setting or _BASE64_PATTERN.fullmatch(value) else name
-        is_suspect = _is_generated_or_typed(value) or (may_hold_uuids and guards.is_uuid(value))
+        is_suspect = _is_generated_or_typed(value)
     else:
         return False
     return is_suspect and should_redact_value(name, value, quoted=False)

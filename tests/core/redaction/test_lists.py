@@ -45,9 +45,20 @@ def test_each_item_is_hidden_and_the_next_list_stays(layout, name, secrets):
 
 
 @pytest.mark.parametrize("layout", LAYOUTS)
+@given(name=st.sampled_from(["api_keys", "tokens", "secrets", "credentials"]), key=st.uuids(version=4))
+def test_a_uuid_among_keys_is_hidden(layout, name, key):
+    assert str(key) not in Redactor().clean_text(LAYOUTS[layout]({"app": {name: [str(key)]}}))
+
+
+@pytest.mark.parametrize(
+    "shape", ["secrets:\n  {}: {}\n", '[tokens]\n{} = "{}"\n', '{{"credentials": {{"{}": "{}"}}}}']
+)
 @given(key=st.uuids(version=4))
-def test_a_uuid_among_keys_is_hidden(layout, key):
-    assert str(key) not in Redactor().clean_text(LAYOUTS[layout]({"app": {"api_keys": [str(key)]}}))
+def test_a_uuid_in_a_block_is_hidden_unless_it_is_named_an_id(shape, key):
+    for entry in ("consul", "sendgrid"):
+        assert str(key) not in Redactor().clean_text(shape.format(entry, key))
+    for entry in ("id", "uid", "tenantId", "client-id", "TENANT_ID"):
+        assert str(key) in Redactor().clean_text(shape.format(entry, key))
 
 
 @pytest.mark.parametrize("prefix", ["2027-01-08T10:00:{}Z ", "values.yaml:{}:", "web-1  | ", "{:6}\t"])
@@ -81,6 +92,9 @@ def test_a_prefix_on_each_line_changes_nothing(prefix, layout, name, secrets):
         "secrets:\n  db: Zq8mango/4k/GM1tlhc7Rg==\n",
         "Client secrets:\n- Zq8mango/4k/GM1tlhc7Rg==\n",
         "API keys:\n1) Zq8mango\n",
+        "1) api_keys:\n- Zq8mango\n",
+        "10. secrets:\n    db: Zq8mango4Xw9Kp\n",
+        f"secrets:\n  ci: deploy:Zq8mango@{'1b7d' * 10}\n",
         "secrets:\n  stripe: Zq8mango4Xw9Kp\n",
         "password: ${NEW}  # was Zq8mango.\n",
         "  token = var.token // old: Zq8mango\n",
@@ -119,7 +133,7 @@ def test_comments_anchors_and_continued_lines_show_no_secret(text):
         "password: ${NEW}  # IMPORTANT! See INC0012345 and https://wiki.example.com/d/Xk9mPq2vLw7R\n",
         "[secrets]\nfile = app.env\n\nThen deploy Build2027\n",
         f"scan-secrets:\n  steps:\n  - uses: actions/checkout@{'1b7d' * 10}\n  image: team/scan@sha256:{'1b7d' * 16}\n",
-        "external-secrets:\n  tenant: 550e8400-e29b-41d4-a716-446655440000\n",
+        "external-secrets:\n  tenantId: 550e8400-e29b-41d4-a716-446655440000\n",
         "max_tokens: 4096  # for Model2027\n",
         "imagePullSecrets:\n- regcred\n",
         "secrets:\n  - db_password\n  - api_key\n",
