@@ -28,6 +28,7 @@ class KeyMargin(NamedTuple):
     """What the next line repeats, such as a time or a file's name."""
     indent: int
     starts_line: bool
+    is_numbered: bool
 
 
 def find_key_margin(raw: bytes, key_start: int, key_end: int) -> KeyMargin:
@@ -43,14 +44,15 @@ def find_key_margin(raw: bytes, key_start: int, key_end: int) -> KeyMargin:
         prefix = b""
     margin_start = line_start + len(prefix)
     margin_end = margin_start + _measure_margin(raw, margin_start)
-    indent = len(re.split(rb"\d", raw[margin_start:margin_end])[0])  # An item's number does not indent it.
-    return KeyMargin(prefix, indent, not raw[margin_end:key_start].strip(b"\"'*"))
+    indent, *numbered_rest = re.split(rb"\d", raw[margin_start:margin_end])
+    return KeyMargin(prefix, len(indent), not raw[margin_end:key_start].strip(b"\"'*"), bool(numbered_rest))
 
 
 def iter_block_lines(raw: bytes, start: int, end: int, key_margin: KeyMargin) -> Iterator[tuple[int, int]]:
     """Yield the rest of the key's line, and each line with a wider margin, without that margin.
 
-    After a bracket that ends the key's line, the key's own margin is wide enough.
+    After a bracket that ends the key's line, the key's own margin is wide enough. A numbered key's block ends
+    at the next number.
     """
     min_margin = key_margin.indent + (_OPEN_BRACKET_PATTERN.match(raw, start) is None)
     while start < end:
@@ -58,7 +60,8 @@ def iter_block_lines(raw: bytes, start: int, end: int, key_margin: KeyMargin) ->
         if raw.endswith(b"\n", 0, start):
             start = _skip_prefix(raw, start, key_margin.prefix) or start
             margin = _measure_margin(raw, start)
-            if margin < min_margin and raw[start + margin : line_end].strip():
+            is_next_step = key_margin.is_numbered and re.search(rb"\d", raw[start : start + min_margin])
+            if (margin < min_margin or is_next_step) and raw[start + margin : line_end].strip():
                 return
             start += margin
         yield start, line_end

@@ -46,8 +46,11 @@ _SETTING_SIGN_PATTERN = re.compile(rb"""[="'{]|map\[""")
 _BASE64_PATTERN = re.compile(r"[A-Za-z\d+/]{22,}+={0,2}")
 _PINNED_NAME_PATTERN = re.compile(r"[\w.:/-]++@sha256:[\da-f]{64}|[\w-]++/[\w./-]++@[\da-f]{40}")
 """An image with its digest, or a CI action with its commit."""
-_NAMED_ID_PATTERN = re.compile(rb"""(?:(?<![A-Za-z])(?i:u{0,2}id)|I[dD])[\\"' ]*+[:=][\\"' ]*+\Z""")
-"""The end of a key such as `tenantId: `, whose UUID is no secret."""
+_NAMED_ID_PATTERN = re.compile(
+    rf"(?<![\w.-])(?!(?i:{_NAME}))".encode()
+    + rb"""[\w.-]*(?:(?<![A-Za-z])(?i:u{0,2}id)|(?<=[a-z])I[dD])[\\"' ]*+[:=][\\"' ]*+\Z"""
+)
+"""A key such as `tenantId: `, but not `secretId: `, whose UUID is no secret."""
 _PLURAL_PATTERN = re.compile(r"(secret|token)s", re.IGNORECASE)
 _ITEM_END_PATTERN = re.compile(rb"[ \t]*+(?:[,#\r\n]|\\n|\](?!\()|\Z)")
 

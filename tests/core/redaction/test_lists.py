@@ -55,7 +55,7 @@ def test_a_uuid_among_keys_is_hidden(layout, name, key):
 )
 @given(key=st.uuids(version=4))
 def test_a_uuid_in_a_block_is_hidden_unless_it_is_named_an_id(shape, key):
-    for entry in ("consul", "sendgrid"):
+    for entry in ("consul", "sendgrid", "SENDGRID", "secretId", "VAULT_SECRET_ID"):
         assert str(key) not in Redactor().clean_text(shape.format(entry, key))
     for entry in ("id", "uid", "tenantId", "client-id", "TENANT_ID"):
         assert str(key) in Redactor().clean_text(shape.format(entry, key))
@@ -134,6 +134,8 @@ def test_comments_anchors_and_continued_lines_show_no_secret(text):
         "[secrets]\nfile = app.env\n\nThen deploy Build2027\n",
         f"scan-secrets:\n  steps:\n  - uses: actions/checkout@{'1b7d' * 10}\n  image: team/scan@sha256:{'1b7d' * 16}\n",
         "external-secrets:\n  tenantId: 550e8400-e29b-41d4-a716-446655440000\n",
+        "2. secrets:\n   - rotate them\n3. Check request 550e8400-e29b-41d4-a716-446655440000\n",
+        "1. API keys:\n   - see vault\n2. Release2027\n",
         "max_tokens: 4096  # for Model2027\n",
         "imagePullSecrets:\n- regcred\n",
         "secrets:\n  - db_password\n  - api_key\n",
