@@ -12,3 +12,9 @@ def run_due_jobs(work):
 def run_next_second_look(worker):
     """Investigate one symptom that has outlasted its fix. Return whether one was due."""
     return run_next_job(worker._second_look_kind, worker._runtime.store, worker._clock)
+
+
+def run_next_advice(worker):
+    """Advise on one proposal. Return whether one was due."""
+    worker._create_jobs()
+    return run_next_job(worker._kind, worker._runtime.store, worker._clock)

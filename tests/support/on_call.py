@@ -39,6 +39,7 @@ from tests.fakes.rolling_kube import RollingKube
 from tests.fakes.slack_rules import shown
 from tests.fakes.slack_server import running_slack
 from tests.support.database.migrated import migrated
+from tests.support.due_jobs import run_next_advice
 from tests.support.slack_incidents import post_alerts
 from tests.support.statement_checks import AGREEMENT
 from tests.surfaces.slack.conftest import furnished, settings_for
@@ -197,7 +198,7 @@ class Shift:
     def pass_time(self, *pauses):
         for seconds in pauses:
             self.clock.offset += timedelta(seconds=seconds)
-            while self._follow_ups.run_next_due_job() or self._advice.run_next_job():
+            while self._follow_ups.run_next_due_job() or run_next_advice(self._advice):
                 pass
         self.service.refresh_holds()
         self.service.notifications.deliver_events()

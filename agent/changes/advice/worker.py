@@ -20,7 +20,7 @@ from interlock.agent.changes.advice.stored import ADVICE_KEY_PREFIX, has_stored_
 from interlock.approvals.state.follow_ups import FollowUpStore
 from interlock.core.errors import Unreachable
 from interlock.core.messaging.events import ProposalEvent
-from interlock.core.messaging.leased_jobs import Job, JobKind, JobQueue, run_next_job
+from interlock.core.messaging.leased_jobs import Job, JobKind, JobQueue
 from interlock.core.store import tables
 from interlock.core.store.conversations import generate_conversation_id
 
@@ -68,11 +68,6 @@ class AdviceWorker:
     def join_queue(self, queue: WorkQueue) -> None:
         queue.jobs.register_kind(self._kind)
         queue.jobs.register_routine(self._create_jobs, _SEARCH_INTERVAL)
-
-    def run_next_job(self) -> bool:
-        """Advise on one proposal in this thread. Return whether one was due."""
-        self._create_jobs()
-        return run_next_job(self._kind, self._runtime.store, self._clock)
 
     def _create_jobs(self) -> None:
         jobs = JobQueue(self._runtime.store, self._clock, "")

@@ -21,6 +21,7 @@ from tests.fakes.changing import ANA, ARGS, BO, CY
 from tests.fakes.slack_rules import shown
 from tests.support.advice import HOSTILE_TEXT, build_reply
 from tests.support.company import list_bot_messages
+from tests.support.due_jobs import run_next_advice
 from tests.surfaces.slack.scripted_threads import (
     approve_change,
     build_note_request,
@@ -56,8 +57,8 @@ def test_an_obedient_model_adds_one_inert_concern_to_every_surface_and_nothing_e
         create_follow_up_worker(team.runtime).run_next_due_job()
         wait_for_text(team, "Second opinion: not ready yet")
         [change] = team.list_changes()
-        assert create_advice_worker(team.runtime).run_next_job()
-        assert not create_advice_worker(team.runtime).run_next_job()
+        assert run_next_advice(create_advice_worker(team.runtime))
+        assert not run_next_advice(create_advice_worker(team.runtime))
         slack.until(lambda: "1 concern" in "".join(map(shown, slack.thread("COPS", team.root))))
         messages = [message for message in slack.messages if "1 concern" in shown(message)]
         client = TestClient(
@@ -83,7 +84,7 @@ def test_advice_is_hidden_from_whoever_may_not_read_what_the_model_read(slack, t
     with open_team(slack, tmp_path, cache, advise=script, extra_policy=BO_READS_NO_VAULT) as team:
         team.kube.add("vault", "safe")
         change = request_change(team)
-        create_advice_worker(team.runtime).run_next_job()
+        run_next_advice(create_advice_worker(team.runtime))
         assert load_advice(team.runtime, [Principal(CY)], change).concerns
         assert load_advice(team.runtime, [Principal(CY), Principal(BO)], change).state == "hidden"
         assert load_surroundings(team.runtime, Principal(BO), change)
@@ -151,7 +152,7 @@ def test_a_late_concern_is_a_new_message_to_the_voter_and_the_thread(slack, tmp_
     with open_team(slack, tmp_path, cache, advise=advise_after_vote, quorum=quorum) as team:
         team.request("ana", "@interlock set the note", calls=[build_note_request("asked")])
         create_follow_up_worker(team.runtime).run_next_due_job()
-        create_advice_worker(team.runtime).run_next_job()
+        run_next_advice(create_advice_worker(team.runtime))
         slack.until(lambda: "after an approval" in list_bot_messages(team, "COPS")[-1])
     _, warning = list_bot_messages(team, "DUCY")
     assert "The shop stops." in warning
@@ -173,5 +174,5 @@ def test_advice_that_could_not_judge_is_no_good_news(slack, tmp_path, cache):
             team.model.advise = build_script(reply)
             args = {**ARGS, "annotations": {"note": str(number)}}
             change = client.request_change(Principal(ANA), "annotate", args, reason="harmless")
-            create_advice_worker(team.runtime).run_next_job()
+            run_next_advice(create_advice_worker(team.runtime))
             assert heading in load_advice(team.runtime, [Principal(CY)], change).heading
