@@ -1,6 +1,6 @@
 """Makes property tests draw the same examples in every run, unless `--random-search` is given.
 
-Hypothesis has no public way to leave out source constants or to scale a test's own settings, so this module uses two
+Hypothesis has no public way to leave out source constants or to scale a test's own settings, so this module uses
 private names. `tests/repository/test_seeded_properties.py` fails when they stop working.
 """
 
@@ -34,6 +34,7 @@ def pytest_configure(config: pytest.Config) -> None:
         return
     # Hypothesis also draws the literals of every imported module, so the examples would depend on which tests ran before.
     providers._get_local_constants = Constants
+    providers._get_imported_constants = lambda _modules: Constants()
 
 
 def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Function]) -> None:
