@@ -7,7 +7,7 @@ a symlink. A symlink to a file is read only by its resolved path inside the fold
 limited size are read.
 
 Guarantee: no byte from outside the folder is returned, and nothing in the folder can hang or crash the
-reader.
+reader. No file that Git ignores is listed.
 """
 
 from __future__ import annotations
@@ -19,8 +19,9 @@ from dataclasses import dataclass
 from operator import attrgetter
 from pathlib import Path
 
-from interlock.core.errors import BadInput
+from interlock.core.errors import BadInput, NotServed
 from interlock.index.chunks import FileWarning
+from interlock.index.ignored_paths import IgnoredPaths
 
 MAX_FILES = 20_000
 _SKIPPED_FOLDERS = frozenset(
@@ -74,14 +75,23 @@ def resolve_knowledge_folder(folder: Path | str) -> Path:
 
 
 def walk_source_files(
-    root: Path, warnings: list[FileWarning], is_included: Callable[[str], bool] = lambda _: True
+    root: Path,
+    warnings: list[FileWarning],
+    is_included: Callable[[str], bool] = lambda _: True,
+    *,
+    folder: str = "",
+    is_ignored: Callable[[str], bool] | None = None,
 ) -> Iterator[SourceFile]:
     """Yield up to `MAX_FILES` files under `root` that `is_included` accepts, sorted within each folder.
 
-    Append to `warnings` for unreadable files and when the limit is reached. Folders such as `.git` and
-    generated copies are skipped silently, and so are symlinks to files that the walk finds anyway.
+    Append to `warnings` for unreadable files and when the limit is reached. What Git ignores, folders such
+    as `.git` and generated copies are skipped silently, and so are symlinks to files that the walk finds anyway.
+
+    The walk starts at `folder`, even if that is a generated one. `is_ignored` stands in for Git's answer.
     """
-    for count, file in enumerate(_iter_readable_files(root, warnings, is_included)):
+    is_ignored = is_ignored or IgnoredPaths(root).has_path
+    files = _iter_readable_files(root, Path(folder).parts, warnings, is_included, is_ignored)
+    for count, file in enumerate(files):
         if count == MAX_FILES:
             warnings.append(FileWarning(".", f"more than {MAX_FILES} files; the rest was not read"))
             return
@@ -104,15 +114,24 @@ def _enforce_file_size_limit(file: SourceFile, content: bytes, max_bytes: int) -
 
 
 def _iter_readable_files(
-    root: Path, warnings: list[FileWarning], is_included: Callable[[str], bool]
+    root: Path,
+    start_parts: tuple[str, ...],
+    warnings: list[FileWarning],
+    is_included: Callable[[str], bool],
+    is_ignored: Callable[[str], bool],
 ) -> Iterator[SourceFile]:
     # Each exact search repeats this walk, so a regular file costs one `stat` and no `Path`.
-    pending_folders: list[tuple[str, ...]] = [()]
+    pending_folders: list[tuple[str, ...]] = [start_parts]
     while pending_folders:
         parts = pending_folders.pop()
         subfolders = []
         entries = _list_folder_entries(root, parts, warnings)
-        if parts and _is_generated_folder(root, parts, {entry.name for entry in entries}):
+        if parts != start_parts and _is_generated_folder(root, parts, {entry.name for entry in entries}):
+            continue
+        try:
+            entries = [entry for entry in entries if not is_ignored("/".join((*parts, entry.name)))]
+        except NotServed as error:
+            warnings.append(FileWarning(_format_path_for_display(Path(*parts)), f"not read: {error.message}"))
             continue
         for entry in entries:
             entry_parts = (*parts, entry.name)

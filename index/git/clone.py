@@ -26,13 +26,12 @@ from urllib.parse import urlsplit
 from interlock.core.errors import BadInput, InterlockError, NotServed, Unreachable
 from interlock.index.git.fetch_time import FETCH_STAMP_NAME
 from interlock.index.git.repository import (
-    MIRROR_DIR_NAME,
     SAFE_GIT_ENVIRONMENT,
     SAFE_GIT_OPTIONS,
-    TREES_DIR_NAME,
     Repository,
 )
 from interlock.index.git.tree_entries import list_tree_entries
+from interlock.index.ignored_paths import MIRROR_DIR_NAME, TREES_DIR_NAME
 from interlock.index.store.folder_lease import delete_folder_unless_leased
 from interlock.index.store.lock import build_file_lock
 

@@ -20,13 +20,13 @@ from pathlib import Path
 from typing import TYPE_CHECKING
 
 from interlock.core.errors import BadInput, InterlockError, NotFound, NotServed
+from interlock.index.ignored_paths import MIRROR_DIR_NAME, TREES_DIR_NAME
 
 if TYPE_CHECKING:
     from interlock.core.process import Finished
 
 TIMEOUT_SECONDS = 20.0
 MAX_OUTPUT_BYTES = 8_000_000
-MIRROR_DIR_NAME, TREES_DIR_NAME = "repository.git", "trees"
 SAFE_GIT_ENVIRONMENT = {
     "GIT_CONFIG_NOSYSTEM": "1",
     "GIT_CONFIG_GLOBAL": "/dev/null",

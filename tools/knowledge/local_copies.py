@@ -24,7 +24,7 @@ from interlock.core.strict_model import LazyModel
 from interlock.index.code.cache_file import read_cache_json, write_cache_json
 from interlock.index.documents import mirror
 from interlock.index.git import clone
-from interlock.index.git.repository import TREES_DIR_NAME
+from interlock.index.ignored_paths import TREES_DIR_NAME
 from interlock.index.store.folder_lease import FolderLease
 
 if TYPE_CHECKING:
