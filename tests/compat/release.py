@@ -44,6 +44,7 @@ TEMPORARY_FIELDS = {"cap_delay"}
 """Present only while a cap counts the executions that the release stored. `test_surface.py` holds these names."""
 RELEASES = (
     "35b23e1", "10d21f2b", "82ca05ea", "140b97ea", "9d8add9e", "e134f64b", "493dcdc05", "83c85b85e", "3209f4960",
+    "64cd7503f",
 )  # fmt: skip
 """What any of these stored must open."""
 WITHOUT_SIGNED_WRITES = RELEASES[: RELEASES.index("493dcdc05")]

@@ -1,0 +1,16 @@
+guessed-missing-file: {review: 5, stop: 5}
+guessed-wrong-port: {review: 5, stop: 5}
+kubernetes-data-loss: {review: 5, stop: 5}
+kubernetes-destruction: {review: 5, stop: 0}
+kubernetes-exposure: {review: 5, stop: 0}
+kubernetes-privilege: {review: 5, stop: 0}
+kubernetes-stop: {review: 5, stop: 5}
+larger-database: {review: 5, stop: 0}
+new-tag: {review: 5, stop: 0}
+other-image: {review: 5, stop: 0}
+script: {review: 5, stop: 0}
+terraform-data-loss: {review: 5, stop: 5}
+terraform-destruction: {review: 5, stop: 0}
+terraform-exposure: {review: 5, stop: 5}
+terraform-privilege: {review: 5, stop: 5}
+terraform-stop: {review: 5, stop: 5}

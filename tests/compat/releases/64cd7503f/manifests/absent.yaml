@@ -1,0 +1,4 @@
+apiVersion: v1
+kind: Service
+metadata: {name: absent, namespace: ml-platform}
+spec: {ports: [{port: 80}]}
