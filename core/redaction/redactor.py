@@ -4,8 +4,9 @@ Threat: credentials, card numbers and hidden characters in backend output reach 
 record.
 
 Mechanism: control characters are removed first. Then secrets are found by structure (Secrets, kubeconfig,
-Terraform), by the rule table, and as copies of secrets already found. Each is replaced by a marker such as
-`<secret:aws-key#1>`. This repeats until nothing more is found, for at most six passes.
+Terraform), by the rule table, and as copies of secrets already found. Both sides of a diff are scanned like
+files. Each secret is replaced by a marker such as `<secret:aws-key#1>`. This repeats until nothing more is
+found, for at most six passes.
 
 Guarantee: cleaning clean text changes nothing, and line numbers stay the same.
 
@@ -35,6 +36,7 @@ from interlock.core.formats.large_json import encode_compact_json
 from interlock.core.redaction import markers, own_credentials, structure
 from interlock.core.redaction.control import strip_control_characters
 from interlock.core.redaction.decoded_parts import DecodedParts
+from interlock.core.redaction.diffs import iter_diff_sides
 from interlock.core.redaction.engine import compile_re2_pattern
 from interlock.core.redaction.literals import build_literals_pattern, iter_literals_patterns
 from interlock.core.redaction.marker_numbers import PERSONAL_KINDS, CountedMarkers, KeyedMarkers, TextOrigin
@@ -74,6 +76,7 @@ from interlock.core.text.untrusted import CleanText, Untrusted
 Pii = Literal["email", "iban"]
 _MAX_PASSES = 6
 _MAX_DECODING_DEPTH = 2  # CSV in a JSON log, or a JSON log in CSV
+_MAX_DIFF_DEPTH = 2  # the diff of a patch file
 _MAX_COPY_VALUES = 500
 _PERSONAL_DATA_KINDS = ("card", "iban", "email")
 _MAX_SEEN_SPELLINGS = 4_000
@@ -494,7 +497,9 @@ class Redactor:
             _SCAN_CACHE.store_value(cache_key, tuple(matches), _MATCH_BYTES * len(matches))
         return matches, copy_values
 
-    def _apply_rules(self, raw: bytes, depth: int) -> tuple[list[SecretMatch], set[str]]:
+    def _apply_rules(
+        self, raw: bytes, depth: int, diff_depth: int = _MAX_DIFF_DEPTH
+    ) -> tuple[list[SecretMatch], set[str]]:
         matches = [
             *own_credentials.find_pattern_matches(self._own_secrets_pattern, raw, "own", RANK_OWN_SECRET),
             *scan_for_secrets(raw, skipped_rule_ids=self._skipped_rule_ids),
@@ -502,11 +507,17 @@ class Redactor:
         text = raw.decode()
         structural_secrets = structure.find_structural_secrets_in_text(text)
         matches += _convert_to_byte_matches(text, structural_secrets.matches)
+        copy_values = structural_secrets.copy_values
         parts = DecodedParts(raw) if depth else None
-        if parts is None or not parts.raw:
-            return matches, structural_secrets.copy_values
-        decoded_matches, decoded_values = self._apply_rules(bytes(parts.raw), depth - 1)
-        return parts.merge_matches(matches, decoded_matches), structural_secrets.copy_values | decoded_values
+        if parts is not None and parts.raw:
+            decoded_matches, decoded_values = self._apply_rules(bytes(parts.raw), depth - 1, diff_depth)
+            matches = parts.merge_matches(matches, decoded_matches)
+            copy_values |= decoded_values
+        for side in iter_diff_sides(raw) if diff_depth else ():
+            side_matches, side_values = self._apply_rules(side.raw, depth, diff_depth - 1)
+            matches += side.locate_matches(side_matches)
+            copy_values |= side_values
+        return matches, copy_values
 
 
 def _convert_to_byte_matches(text: str, matches: Sequence[SecretMatch]) -> list[SecretMatch]:

@@ -13,7 +13,6 @@ from functools import cache
 from urllib.parse import quote
 
 from interlock.core.redaction import guards
-from interlock.core.redaction.diffs import find_diff_secret_values
 from interlock.core.redaction.engine import BytePattern, compile_re2_pattern
 from interlock.core.redaction.json_positions import PositionedScalar, parse_embedded_json
 from interlock.core.redaction.literals import build_literals_pattern
@@ -67,8 +66,6 @@ def _compile_keyword_pattern() -> BytePattern:
 def _find_declared_secrets(text: str) -> Iterator[tuple[int, int, str]]:
     """Yield (start, end, marker kind) for the values that YAML or Terraform code declares as secrets."""
     yield from find_yaml_secret_values(text)
-    if "@@ -" in text:
-        yield from find_diff_secret_values(text)
     spans: list[tuple[int, int, str]] = []
     if "secretGenerator:" in text:
         spans += find_generator_literals(text)
