@@ -130,11 +130,24 @@ def may_name_secret(name: str) -> bool:
     if rate_secret_likelihood(name) is not SecretLikelihood.NO:
         return True
     name_words = split_name_into_words(name)
-    if not name_words or name_words[-1] in _POINTER_WORDS:
+    if not name_words or is_pointer_name(name):
         return False
     return any(
         _rate_last_words(name_words[:end]) is SecretLikelihood.SURE for end in range(1, len(name_words))
     )
+
+
+def is_pointer_name(name: str) -> bool:
+    """Return whether a name only identifies something, as `signing_key_id` and `KEY_IDS_PREVIOUS` do."""
+    name_words = _drop_neutral_suffixes(split_name_into_words(name))
+    return bool(name_words) and name_words[-1].removesuffix("s") in _POINTER_WORDS
+
+
+def _drop_neutral_suffixes(words: Sequence[str]) -> list[str]:
+    name_words = list(words)
+    while len(name_words) > 1 and (name_words[-1] in _NEUTRAL_SUFFIXES or name_words[-1].isdigit()):
+        name_words.pop()
+    return name_words
 
 
 def is_password_topic(name: str) -> bool:
@@ -153,11 +166,9 @@ def has_password_word(name: str) -> bool:
 
 
 def _rate_last_words(words: Sequence[str]) -> SecretLikelihood:
-    name_words = list(words)
-    if tuple(name_words[-2:]) in _SECRET_WORD_PAIRS:
+    if tuple(words[-2:]) in _SECRET_WORD_PAIRS:
         return SecretLikelihood.SURE
-    while len(name_words) > 1 and (name_words[-1] in _NEUTRAL_SUFFIXES or name_words[-1].isdigit()):
-        name_words.pop()
+    name_words = _drop_neutral_suffixes(words)
     if not name_words:
         return SecretLikelihood.NO
     last_word, previous_word = name_words[-1], name_words[-2] if len(name_words) > 1 else ""
@@ -169,11 +180,7 @@ def _rate_last_words(words: Sequence[str]) -> SecretLikelihood:
         # A key id is normally public. The ids of AWS access keys and Google private keys are half of a
         # credential.
         qualifier = name_words[-3] if len(name_words) > 2 else ""
-        return (
-            _rate_key_secret_likelihood(qualifier)
-            if qualifier in ("access", "private")
-            else min(_rate_key_secret_likelihood(qualifier), SecretLikelihood.MAYBE)
-        )
+        return SecretLikelihood.SURE if qualifier in ("access", "private") else SecretLikelihood.NO
     if previous_word in _NON_SECRET_PREFIXES or (
         name_words[0] in _NON_SECRET_PREFIXES and last_word not in _PASSWORD_WORDS
     ):
