@@ -3,8 +3,8 @@
 Threat: one marker stands for two values, so that a draft removes the wrong person. Or someone types a guess,
 and compares its marker with that of a secret.
 
-Mechanism: a number is a digest of the value under the installation's key. A secret in typed text gets no number.
-Card numbers are few enough to try them all, so their key is never stored.
+Mechanism: a number is a digest of the value under the installation's key. A secret in typed text gets no number,
+except that the secrets of an attached file are counted. Card numbers are few enough to try them all, so their key is never stored.
 
 Guarantee: two markers with the same twelve digits mean the same value, in every process. A shorter number was
 counted within one file, recording or earlier process, and matches nothing outside it.
@@ -16,6 +16,7 @@ import hashlib
 import os
 import re
 import threading
+import zlib
 from dataclasses import dataclass
 from typing import Literal
 from urllib.parse import unquote
@@ -32,6 +33,7 @@ _NUMBER_PATTERN = re.compile(
 _CONNECTION_LABEL = "secret:connection-string"
 _MAX_COUNTED_VALUES = 200_000
 """Further values get no number, which bounds memory on hostile input."""
+_FILE_BLOCK_SIZE, _FILE_BLOCK_COUNT = 10**6, 90_000
 _CARD_KEY = os.urandom(32)
 
 
@@ -61,7 +63,8 @@ class KeyedMarkers:
 class CountedMarkers:
     """Counts the values of each kind, for output that belongs to no installation. It is thread-safe."""
 
-    def __init__(self) -> None:
+    def __init__(self, first_number: int = 1) -> None:
+        self._first_number = first_number
         self._digest_key = os.urandom(32)
         self._lock = threading.Lock()
         self._entries_by_digest: dict[bytes, tuple[str, int]] = {}
@@ -78,10 +81,33 @@ class CountedMarkers:
     def _count_value(self, digest: bytes, label: str) -> tuple[str, int]:
         if len(self._entries_by_digest) >= _MAX_COUNTED_VALUES:
             return label, 0
-        number = self._last_number_by_label.get(label, 0) + 1
+        number = self._last_number_by_label.get(label, self._first_number - 1) + 1
         self._last_number_by_label[label] = number
         self._entries_by_digest[digest] = (label, number)
         return label, number
+
+
+class AttachmentMarkers:
+    """Counts the secrets of one attached file, so that SQL can tell them apart.
+
+    A number depends on the file's name and on the order of its values, so an attached guess confirms nothing.
+    Each name has its own block of numbers, because equal markers in two files would join different secrets.
+    """
+
+    def __init__(self, key: bytes, file_name: str) -> None:
+        block = zlib.crc32(file_name.encode(errors="replace")) % _FILE_BLOCK_COUNT + 1
+        self._counted_markers = CountedMarkers(first_number=block * _FILE_BLOCK_SIZE + 1)
+        self._keyed_markers = KeyedMarkers(key)
+
+    def build_marker(self, kind: str, value: str, address: str = "") -> str:
+        if kind in PERSONAL_KINDS:
+            return self._keyed_markers.build_marker(kind, value)
+        if kind.startswith("card-"):
+            value = "".join(filter(str.isdigit, value))
+        return self._counted_markers.build_marker(kind, value, address)
+
+
+Markers = KeyedMarkers | CountedMarkers | AttachmentMarkers
 
 
 def normalize_personal_value(value: str) -> str:

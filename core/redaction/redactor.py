@@ -39,7 +39,14 @@ from interlock.core.redaction.decoded_parts import DecodedParts
 from interlock.core.redaction.diffs import iter_diff_sides
 from interlock.core.redaction.engine import compile_re2_pattern
 from interlock.core.redaction.literals import build_literals_pattern, iter_literals_patterns
-from interlock.core.redaction.marker_numbers import PERSONAL_KINDS, CountedMarkers, KeyedMarkers, TextOrigin
+from interlock.core.redaction.marker_numbers import (
+    PERSONAL_KINDS,
+    AttachmentMarkers,
+    CountedMarkers,
+    KeyedMarkers,
+    Markers,
+    TextOrigin,
+)
 from interlock.core.redaction.markers import (
     MarkedText,
     exclude_markers_from_matches,
@@ -87,7 +94,7 @@ _TEXT_SEPARATOR = "\n\x00\n"
 _JSON_TEXT_PATTERN = re.compile(rb'"(?:[^"\\]++|\\.)*+"')
 _SCAN_CACHE: ContentCache[tuple[SecretMatch, ...]] = ContentCache(max_bytes=8 << 20)
 """The positions and kinds of the secrets in recent texts, without their values."""
-_SHARED_MARKERS: ContextVar[KeyedMarkers | CountedMarkers | None] = ContextVar("shared_markers", default=None)
+_SHARED_MARKERS: ContextVar[Markers | None] = ContextVar("shared_markers", default=None)
 
 
 class Redactor:
@@ -105,7 +112,7 @@ class Redactor:
         marker_key: bytes = b"",
     ) -> None:
         self._marker_key = marker_key
-        self._markers = _SHARED_MARKERS.get() or CountedMarkers()
+        self._markers: Markers = _SHARED_MARKERS.get() or CountedMarkers()
         if marker_key:
             self._markers = KeyedMarkers(marker_key)
         self._own_secrets_pattern = own_credentials.build_secrets_pattern(own_secrets)
@@ -126,6 +133,13 @@ class Redactor:
         redactor = copy(self)
         if self._marker_key:
             redactor._markers = KeyedMarkers(self._marker_key, origin)
+        return redactor
+
+    def copy_for_attachment(self, file_name: str) -> Redactor:
+        """Return a redactor that counts the secrets of one attached file."""
+        redactor = copy(self)
+        if self._marker_key:
+            redactor._markers = AttachmentMarkers(self._marker_key, file_name)
         return redactor
 
     def copy_for_call(self) -> Redactor:
