@@ -11,6 +11,7 @@ Guarantee: a tracked file is never ignored, and nothing that the repository name
 from __future__ import annotations
 
 import os
+from collections.abc import Iterable
 from functools import cached_property
 from pathlib import Path
 from posixpath import basename, dirname, join
@@ -41,13 +42,17 @@ class IgnoredPaths:
     """
 
     def __init__(self, root: Path) -> None:
-        self._root = root.resolve()
+        self.root = root.resolve()
         self._paths: set[str] = set()
         self._is_ignored_by_folder: dict[str, bool] = {}
 
     def has_path(self, path: str) -> bool:
         # On macOS, Git composes the accents that the file system keeps apart.
         return self._is_folder_ignored(dirname(path)) or normalize("NFC", path) in self._paths
+
+    def has_any_path(self, folders: Iterable[str]) -> bool:
+        """Return whether anything is ignored in the repositories that hold these folders."""
+        return any(map(self._is_folder_ignored, folders)) or bool(self._paths)
 
     def _is_folder_ignored(self, folder: str) -> bool:
         """Take '' for the root."""
@@ -60,18 +65,18 @@ class IgnoredPaths:
 
     def _ask_git(self, folder: str) -> list[str]:
         """Return the ignored paths below a folder at which other rules start."""
-        if os.path.lexists(f"{self._root}/{folder}/.git"):
-            return _list_ignored_paths(self._root / folder, "")
+        if os.path.lexists(f"{self.root}/{folder}/.git"):
+            return _list_ignored_paths(self.root / folder, "")
         if folder or self._outer_clone is None:
             return []
-        prefix = f"{self._root.relative_to(self._outer_clone).as_posix()}/"
+        prefix = f"{self.root.relative_to(self._outer_clone).as_posix()}/"
         if _is_wholly_ignored(self._outer_clone, prefix):
             return []
         return _list_ignored_paths(self._outer_clone, prefix)
 
     @cached_property
     def _outer_clone(self) -> Path | None:
-        for folder in self._root.parents:
+        for folder in self.root.parents:
             if folder.name == TREES_DIR_NAME and (folder.parent / MIRROR_DIR_NAME).is_dir():
                 return None  # our copy of a commit holds only tracked files, wherever the cache lies
             if os.path.lexists(folder / ".git"):

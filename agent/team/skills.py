@@ -11,10 +11,11 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from interlock.agent.intake.words import extract_content_words
-from interlock.core.errors import BadInput
+from interlock.core.errors import BadInput, NotServed
 from interlock.core.formats.text_file import read_text_file
 from interlock.core.own_files.file_format import FileFormat
 from interlock.core.own_files.reader import parse_own_yaml
+from interlock.index.ignored_paths import IgnoredPaths
 
 MAX_SKILL_LENGTH = 6_000
 """The maximum length of one skill's procedure, in characters."""
@@ -47,6 +48,11 @@ def read_skills_folder(source: str, folder: Path) -> tuple[list[Skill], list[str
         # A mounted ConfigMap contains a second copy of each file in hidden folders.
         if not file.relative_to(folder).parts[0].startswith(".") and file.name.lower() != "readme.md"
     )
+    ignored_paths = IgnoredPaths(folder)
+    try:
+        files = [file for file in files if not ignored_paths.has_path(file.relative_to(folder).as_posix())]
+    except NotServed as error:
+        return [], [f"{source} was not read: {error.message}"]
     skills, problems = [], []
     for file in files[:MAX_SKILL_FILES]:
         try:

@@ -17,6 +17,7 @@ from pathlib import Path
 from interlock.agent.llm.access import PROVIDERS
 from interlock.core.clusters.auth.kubeconfig import locate_kubeconfig
 from interlock.index.git.base_files import find_clone_root
+from interlock.index.ignored_paths import IgnoredPaths
 
 MAX_FOLDERS, MAX_DEPTH = 5_000, 5
 _RUNBOOK_FOLDER_PATTERN = re.compile(r"(run|play)[-_ ]?books?", re.IGNORECASE)
@@ -79,14 +80,18 @@ def find_runbook_and_terraform_folders(root: Path) -> FoundFolders:
     """Return the topmost folders, `root` included, that hold runbooks or Terraform code.
 
     A runbook folder has a name such as `runbooks` or `playbooks` and contains Markdown. Symbolic links,
-    hidden folders and `_SKIPPED_FOLDERS` are skipped. At most `MAX_FOLDERS` folders are visited, down to
+    hidden folders, `_SKIPPED_FOLDERS` and what Git ignores are skipped. At most `MAX_FOLDERS` folders are visited, down to
     `MAX_DEPTH`.
     """
     runbooks: list[Path] = []
     terraform: list[Path] = []
+    ignored_paths = IgnoredPaths(root)
     walk = os.walk(root)
     for directory, folders, files in islice(walk, MAX_FOLDERS):
         current_dir = Path(directory)
+        for names in (folders, files):
+            paths = [(current_dir / name).relative_to(root) for name in names]
+            names[:] = [path.name for path in paths if not ignored_paths.has_path(path.as_posix())]
         if any(name.endswith(".tf") or name == "terragrunt.hcl" for name in files):
             terraform.append(current_dir)
             folders.clear()

@@ -11,6 +11,7 @@ from pathlib import Path
 import pytest
 
 from interlock.index.library import Library, Source, open_library
+from tests.support.git_files import run_git
 
 Write = Callable[[dict[str, str | bytes]], Path]
 
@@ -161,3 +162,10 @@ def test_two_folders_are_searched_together(write: Write, tmp_path: Path) -> None
     (other / "b.md").write_text("# Alpha too")
     library = open_library([Source(root), Source(other)], redact=str, rules_id="r")
     assert {hit.meta.folder for hit in library.index.search("alpha")} == {str(root), str(other)}
+
+
+def test_an_existing_index_drops_the_files_that_git_ignores(write: Write, cache_dir: Path) -> None:
+    root = write({"page.md": "# Zircon\nshared", "own.md": "# Zircon\nprivate", ".gitignore": "own.md\n"})
+    assert len(opened(root, cache_dir)[0].index.search("zircon")) == 2
+    run_git(root, "init", "-q")
+    assert [hit.path for hit in opened(root, cache_dir)[0].index.search("zircon")] == ["page.md"]

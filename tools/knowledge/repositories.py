@@ -9,6 +9,7 @@ from pathlib import Path
 from posixpath import join
 from typing import TYPE_CHECKING
 
+from interlock.core.errors import NotServed
 from interlock.core.evidence.model import FileLocator
 from interlock.core.formats.git_address import GitAddress
 from interlock.tools.knowledge.folders import KnowledgeSource
@@ -28,6 +29,18 @@ class NamedSource:
 
     def qualify_path(self, path: str) -> str:
         return f"{self.name}/{path}".rstrip("/")
+
+    def has_path(self, path: str) -> bool:
+        """Return whether a file or folder exists, and neither the source nor Git leaves it out."""
+        from interlock.index.ignored_paths import IgnoredPaths
+
+        try:
+            is_shared = self.source.holds(path) and (self.source.path / path).exists()
+            return is_shared and not (path and IgnoredPaths(self.source.path).has_path(path))
+        except OSError:
+            return False
+        except NotServed:  # a walk of the source reports that, and reads nothing
+            return True
 
     def build_locator(self, path: str, start_line: int, end_line: int, commit: str = "") -> FileLocator:
         """Return the locator of lines of today's file, or of the file at `commit`."""
@@ -148,12 +161,7 @@ def add_source_locators(
 
 
 def _has_path(named: NamedSource, path: str) -> bool:
-    try:
-        return (
-            ".." not in path and named.source.holds(path) and (named.source.path / path.lstrip("/")).exists()
-        )
-    except OSError:
-        return False
+    return ".." not in path and named.has_path(path.lstrip("/"))
 
 
 def _split_source_location(source: KnowledgeSource) -> tuple[str, ...]:

@@ -73,6 +73,7 @@ def drift(
     Argo CD's, Flux's and Helmfile's settings apply, unless --values or --release is given. Only fields that the code sets and fields that were set by hand are compared.
     """
     from interlock.surfaces.cli.live_status import show_work_progress
+    from interlock.tools.iac.drift.iac_drift import TypedPaths
 
     root, path = _resolve_drift_root_and_path(folder, file, values)
     chart_arguments: dict[str, JsonValue] = {
@@ -84,7 +85,9 @@ def drift(
         open_cli_runtime(config=config, replay=replay, cluster_url=cluster_url, knowledge=(root,)) as runtime,
         show_work_progress(),
     ):
-        evidence = runtime.call_tool(
+        runner = runtime.calls(runtime.principal, "")
+        runner.add_backend(TypedPaths())
+        evidence = runner.call_tool(
             "iac_drift",
             {"path": path, "namespace": namespace, "beside": beside, "cluster": cluster, **chart_arguments},
         )

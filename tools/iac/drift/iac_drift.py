@@ -39,6 +39,10 @@ MAX_HINT_NOTES = 3
 MAX_LIMITS = 20
 
 
+class TypedPaths:
+    """Marks the calls of a runner as typed by a person. No model's question has this backend."""
+
+
 class IacDriftArgs(Args):
     """Which code against which cluster."""
 
@@ -117,7 +121,12 @@ def _load_declared_manifests(
             for values_path in args.values
         ]
         request = CodeRequest(
-            path, args.namespace, release=args.release, values=values_paths, cluster=cluster
+            path,
+            args.namespace,
+            release=args.release,
+            values=values_paths,
+            cluster=cluster,
+            is_typed=context.get_backend(TypedPaths) is not None,
         )
         try:
             source_objects = load_declared_objects(

@@ -63,9 +63,7 @@ def locate_in_git(sources: Sequence[NamedSource], path: str) -> list[GitLocation
         for named, inner_path in resolve_source_path(sources, path)
         if _is_inside_source(named, inner_path)
     ]
-    existing = [
-        (named, inner_path) for named, inner_path in candidates if (named.source.path / inner_path).exists()
-    ]
+    existing = [(named, inner_path) for named, inner_path in candidates if named.has_path(inner_path)]
     locations = [
         location
         for named, inner_path in existing or candidates

@@ -71,6 +71,8 @@ def _iter_candidates(
         path, line = (
             places[0] if places else (paths[0] if len(paths) == 1 or target.is_remote else manifest.path, 1)
         )
+        if path in tree.ignored_inputs:
+            continue
         location = LineRange(tree.source_paths.get(path, path), line or 1, line or 1)
         reason = f"{target.unit} renders it in {target.environment}"
         yield OwnerCandidate(location, live.title, _SCORE, (reason,))

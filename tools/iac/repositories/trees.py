@@ -7,7 +7,7 @@ Mechanism: the programs get only redacted files, so no result can depend on a se
 from __future__ import annotations
 
 import os
-from collections.abc import Collection, Iterator, Mapping
+from collections.abc import Callable, Collection, Iterator, Mapping
 from contextlib import suppress
 from dataclasses import dataclass, replace
 from functools import partial
@@ -15,13 +15,22 @@ from pathlib import Path
 from posixpath import dirname, join
 from weakref import WeakKeyDictionary
 
+from interlock.core.errors import NotServed
 from interlock.core.formats.file_tree import Files, FileTree, list_folder_files
 from interlock.core.formats.missing_paths import MissingPath, list_excluded_variable_files, move_missing_paths
+from interlock.index.chunks import FileWarning
 from interlock.index.code.redacted_files import RedactedFileCache
 from interlock.index.folder import MAX_FILES
 from interlock.index.git.checkout import Checkout
 from interlock.index.git.missing_paths import find_missing_paths
+from interlock.index.ignored_paths import IgnoredPaths
+from interlock.index.sources import extract_redacted_lines
 from interlock.tools.iac.rendering.evaluator import Evaluator
+from interlock.tools.iac.repositories.ignored_inputs import (
+    find_ignored_inputs,
+    list_declared_patterns,
+    read_input_files,
+)
 from interlock.tools.knowledge.library import KnowledgeBase
 from interlock.tools.knowledge.repositories import NamedSource
 from interlock.tools.sources.upstream.session import UpstreamSession
@@ -34,7 +43,7 @@ _LATEST_TREES: WeakKeyDictionary[RedactedFileCache, dict[str, tuple[Files, Evalu
 class Tree:
     """One repository. `source_paths` has the real file in the source for each path of the evaluator.
 
-    `source_texts` are the redacted files of the whole source.
+    `source_texts` are the redacted files of the whole source. Only the evaluator has the `ignored_inputs`.
     """
 
     name: str
@@ -42,6 +51,7 @@ class Tree:
     source_paths: Mapping[str, str]
     source_texts: Files
     evaluator: Evaluator
+    ignored_inputs: frozenset[str] = frozenset()
 
 
 def iter_trees(library: KnowledgeBase) -> Iterator[Tree]:
@@ -53,7 +63,10 @@ def iter_trees(library: KnowledgeBase) -> Iterator[Tree]:
 def iter_source_trees(library: KnowledgeBase, named: NamedSource) -> Iterator[Tree]:
     files = library.read_redacted_files(named.source)
     earlier_trees = _LATEST_TREES.setdefault(library.open_file_cache(named.source), {})
-    real_paths = map_linked_paths(named.source.path.resolve(), files.texts)
+    ignored_paths = IgnoredPaths(named.source.path)
+    input_texts = _read_ignored_inputs(library, named, ignored_paths, files.texts)
+    all_texts = {**files.texts, **input_texts}
+    real_paths = map_linked_paths(ignored_paths.root, sorted(all_texts), ignored_paths.has_path)
     for name, source_paths in split_into_repositories(named, real_paths).items():
         excluded_paths = _iter_excluded_neighbours(named, name, source_paths)
         missing_paths = (
@@ -62,7 +75,7 @@ def iter_source_trees(library: KnowledgeBase, named: NamedSource) -> Iterator[Tr
         )
         for missing in missing_paths:
             source_paths.pop(missing.path, None)  # Git can write a link as a file that holds its target
-        texts = {path: files.texts[real_path] for path, real_path in source_paths.items()}
+        texts = {path: all_texts[real_path] for path, real_path in source_paths.items()}
         checkout = named.read_checkout(name).settle_branch(texts)
         if name not in earlier_trees or not _is_reusable(earlier_trees[name][1], missing_paths, checkout):
             is_hidden = partial(is_path_hidden, named, name)
@@ -77,7 +90,25 @@ def iter_source_trees(library: KnowledgeBase, named: NamedSource) -> Iterator[Tr
                 changed_paths = {path for path, _ in old_texts.items() ^ texts.items()}
                 evaluator = evaluator.apply_changes({path: texts.get(path) for path in changed_paths})
         earlier_trees[name] = (texts, evaluator)
-        yield Tree(name, named, source_paths, files.texts, evaluator)
+        input_paths = frozenset(path for path, real_path in source_paths.items() if real_path in input_texts)
+        shown_paths = {path: real_path for path, real_path in source_paths.items() if path not in input_paths}
+        yield Tree(name, named, shown_paths, files.texts, evaluator, ignored_inputs=input_paths)
+
+
+def _read_ignored_inputs(
+    library: KnowledgeBase, named: NamedSource, ignored_paths: IgnoredPaths, texts: Files
+) -> dict[str, bytes]:
+    """Return their redacted texts."""
+    settings = library.open_evaluation_setup().settings
+    patterns = list_declared_patterns(settings, ("", *named.list_nested_clones()))
+    inputs = find_ignored_inputs(ignored_paths, texts, named.source.wanted, declared_patterns=patterns)
+    redactor = named.source.build_redactor(library.means.clean)
+    input_texts = {}
+    for path, content in read_input_files(ignored_paths.root, inputs).items():
+        redacted = extract_redacted_lines(path, content, redactor)
+        if not isinstance(redacted, FileWarning):
+            input_texts[path] = "\n".join(redacted.lines).encode()
+    return input_texts
 
 
 def _is_reusable(evaluator: Evaluator, missing_paths: tuple[MissingPath, ...], checkout: Checkout) -> bool:
@@ -135,7 +166,10 @@ def split_into_repositories(named: NamedSource, real_paths: Mapping[str, str]) -
 
 
 def map_linked_paths(
-    root: Path, paths: Collection[str], outside_links: list[str] | None = None
+    root: Path,
+    paths: Collection[str],
+    is_ignored: Callable[[str], bool],
+    outside_links: list[str] | None = None,
 ) -> dict[str, str]:
     """Return each path with itself, and the paths that symbolic links give them. Terraform roots share files so.
 
@@ -146,8 +180,11 @@ def map_linked_paths(
     pending_prefixes = [""]
     while pending_prefixes and len(real_paths) <= len(paths) + MAX_FILES:
         prefix = pending_prefixes.pop()
-        with suppress(OSError), os.scandir(f"{root}/{prefix}") as entries:
+        # The walk that listed the paths has reported the folders that cannot be read.
+        with suppress(OSError, NotServed), os.scandir(f"{root}/{prefix}") as entries:
             for entry in entries:
+                if is_ignored(prefix + entry.name):
+                    continue
                 if entry.is_symlink() and prefix + entry.name not in tree:
                     target = os.path.realpath(entry.path).removeprefix(f"{root}/")
                     if outside_links is not None and target.startswith("/") and entry.is_dir():

@@ -19,6 +19,7 @@ from interlock.index.folder import walk_source_files
 from interlock.index.git import repository_of
 from interlock.index.git.forge_links import find_local_clone
 from interlock.index.git.revisions import read_blobs
+from interlock.index.ignored_paths import IgnoredPaths
 from interlock.index.sensitive_values import TERRAFORM_SUFFIXES
 from interlock.index.source_redactor import SENSITIVE_MARKER
 from interlock.tools.iac.drafts.editing.files import redact_file
@@ -78,10 +79,13 @@ class DraftRepository:
     def list_working_paths(self) -> list[str]:
         """Return the paths of the shared files on the disk, without reading or redacting them."""
         root = self.named.source.path.resolve()
-        files = walk_source_files(root, [], self.named.source.wanted)
+        is_ignored = IgnoredPaths(root).has_path
+        files = walk_source_files(root, [], self.named.source.wanted, is_ignored=is_ignored)
         paths = [file.path for file in files if not find_file_refusal_reason(file.path)]
         inside = join(self.named.source.inside, "")
-        source_paths = split_into_repositories(self.named, map_linked_paths(root, paths))[self.name]
+        source_paths = split_into_repositories(self.named, map_linked_paths(root, paths, is_ignored))[
+            self.name
+        ]
         return [path.removeprefix(inside) for path in source_paths]
 
     def find_address(self) -> str:
@@ -163,7 +167,8 @@ class DraftRepository:
 
     def is_empty_file(self, path: str) -> bool:
         file = self._locate_file(path)
-        return file.is_file() and file.stat().st_size == 0
+        is_empty = file.is_file() and file.stat().st_size == 0
+        return is_empty and not IgnoredPaths(self.named.source.path).has_path(self.to_source_path(path))
 
     def require_new_path(self, path: str) -> None:
         file = self._locate_file(path)

@@ -12,6 +12,7 @@ from functools import cache, partial
 from typing import cast
 
 from interlock.core.drafts.preview import ChangePreview, FileDiff
+from interlock.index.ignored_paths import IgnoredPaths
 from interlock.tools.iac.drafts.editing.files import ChangedFile, redact_file
 from interlock.tools.iac.drafts.editing.repository import DraftRepository
 from interlock.tools.iac.drafts.preview import TreeComparison
@@ -19,6 +20,11 @@ from interlock.tools.iac.drafts.review.ranges import CommitRange, require_git
 from interlock.tools.iac.drafts.review.sensitive_values import SensitiveValues, hide_later_marked_values
 from interlock.tools.iac.drafts.review.trees import ChangedTrees, read_changed_trees
 from interlock.tools.iac.repositories.change_views import View
+from interlock.tools.iac.repositories.ignored_inputs import (
+    find_ignored_inputs,
+    list_declared_patterns,
+    read_input_files,
+)
 from interlock.tools.knowledge.library import KnowledgeBase
 
 _MAX_CHANGES = 3
@@ -36,12 +42,17 @@ class LoadedChange:
         self.trees = hide_later_marked_values(self._real_trees, repository, commits)
         checkout = repository.named.read_checkout(repository.name)
         self._checkout = checkout.settle_branch(self.trees.before, commits.base_name)
+        self.ignored_inputs = {} if commits.head else self._read_ignored_inputs()
+        """Both sides are computed with them, so they are no change. No view shows them."""
         self.views: dict[str, View] = {}
         self.lock = threading.RLock()
         self.redact_file = cache(partial(redact_file, redact=repository.redact))
         self.expires_at = time.monotonic() + _MAX_AGE_SECONDS
         self.sensitive_values = SensitiveValues(self.trees.before, self.trees.after, repository.redact_source)
         self._comparison: TreeComparison | None = None
+
+    def has_same_files(self, other: LoadedChange) -> bool:
+        return self.trees == other.trees and self.ignored_inputs == other.ignored_inputs
 
     def compare_trees(self) -> TreeComparison:
         """Render both sides at the first call."""
@@ -54,10 +65,22 @@ class LoadedChange:
         """Return None if `trees` hide nothing. The result is for judging, and must not be shown."""
         return None if self._real_trees == self.trees else self._build_comparison(self._real_trees)
 
+    def _read_ignored_inputs(self) -> dict[str, bytes]:
+        if self.repository.named.source.git:
+            return {}
+        ignored_paths = IgnoredPaths(require_git(self.repository).root)
+        inputs = find_ignored_inputs(
+            ignored_paths,
+            {**self.trees.before, **self.trees.after},
+            lambda path: path not in self.trees.before and not self.repository.is_hidden(path),
+            declared_patterns=list_declared_patterns(self.library.open_evaluation_setup().settings, [""]),
+        )
+        return read_input_files(ignored_paths.root, inputs)
+
     def _build_comparison(self, trees: ChangedTrees) -> TreeComparison:
         return TreeComparison.from_trees(
-            trees.before,
-            trees.after,
+            {**self.ignored_inputs, **trees.before},
+            {**self.ignored_inputs, **trees.after},
             self.repository.redact,
             self.library.open_result_cache(self.repository.named.source),
             self.repository.is_hidden,
@@ -104,7 +127,7 @@ def load_change(
     new_change = LoadedChange(library, repository, commits)
     with _TABLE_LOCK:
         earlier_change = get_reusable_change()
-        if earlier_change and earlier_change.trees == new_change.trees:
+        if earlier_change and earlier_change.has_same_files(new_change):
             return earlier_change
         changes.pop(key, None)
         changes[key] = new_change

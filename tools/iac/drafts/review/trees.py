@@ -25,6 +25,7 @@ from interlock.index.git.clone import MAX_FILE_BYTES, MAX_FILES
 from interlock.index.git.revisions import read_blobs
 from interlock.index.git.submodules import SUBMODULE_MODE, list_submodules
 from interlock.index.git.tree_entries import TreeEntry, list_tree_entries
+from interlock.index.ignored_paths import IgnoredPaths
 from interlock.tools.iac.drafts.editing.repository import DraftRepository
 from interlock.tools.iac.drafts.review.ranges import CommitRange
 from interlock.tools.iac.rendering.outside_inputs import describe_outside_inputs
@@ -145,10 +146,13 @@ def _read_commit(
 
 def _read_work_tree(repository: DraftRepository, git: Repository, committed: _Tree) -> _Tree:
     paths = {join(repository.prefix, path) for path in repository.list_working_paths()}
-    paths.update(list(_iter_hidden_files(repository, git, committed, paths)))
+    ignored_paths = IgnoredPaths(git.root)
+    paths.update(list(_iter_hidden_files(repository, ignored_paths, committed, paths)))
     tree = _Tree({}, {}, committed.unread, committed.submodules)
     clean_paths = collect_clean_paths(git)
     for path in paths.union(committed.files, committed.links) - committed.unread.keys():
+        if ignored_paths.has_path(path):  # after `git rm --cached`, or in a source that is ignored as a whole
+            continue
         file = git.root / path
         try:
             if file.parent.resolve() != file.parent:
@@ -169,14 +173,15 @@ def _read_work_tree(repository: DraftRepository, git: Repository, committed: _Tr
 
 
 def _iter_hidden_files(
-    repository: DraftRepository, git: Repository, committed: _Tree, indexed_paths: set[str]
+    repository: DraftRepository, ignored_paths: IgnoredPaths, committed: _Tree, indexed_paths: set[str]
 ) -> Iterator[str]:
     """Yield the files of committed folders that the index skips. A change can mark a folder as a cache."""
+    root = ignored_paths.root
     for folder in set(map(dirname, committed.files)) - set(map(dirname, indexed_paths)):
-        if os.path.realpath(git.root / folder) != str(git.root / folder):
+        if os.path.realpath(root / folder) != str(root / folder):
             continue
-        for file in walk_source_files(git.root / folder, []):
-            path = join(folder, file.path)
+        for file in walk_source_files(root, [], folder=folder, is_ignored=ignored_paths.has_path):
+            path = file.path
             if not find_file_refusal_reason(path) and repository.is_shared(
                 path.removeprefix(join(repository.prefix, ""))
             ):

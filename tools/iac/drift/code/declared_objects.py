@@ -19,6 +19,7 @@ from pydantic import JsonValue
 from interlock.core.errors import BadInput, NotFound
 from interlock.core.formats.deployment_files import CHART_FILE_NAME, KUSTOMIZATION_FILE_NAMES
 from interlock.index.chunks import RedactText
+from interlock.index.ignored_paths import IgnoredPaths
 from interlock.tools.iac.drift.code.folder_files import FolderFiles, list_deployed_targets, redact_any_file
 from interlock.tools.iac.rendering.basis.environments import find_environment_word
 from interlock.tools.iac.rendering.basis.layers import decode_file
@@ -37,6 +38,7 @@ from interlock.tools.iac.rendering.kubernetes.secret_files import (
     hide_secret_sources,
     iter_secret_source_paths,
 )
+from interlock.tools.iac.repositories.ignored_inputs import list_declared_patterns
 from interlock.tools.iac.repositories.trees import is_path_hidden, split_into_repositories
 from interlock.tools.knowledge.folders import KnowledgeSource
 from interlock.tools.knowledge.repositories import NamedSource
@@ -50,13 +52,17 @@ _VALUES_FOLDER = ".given-values"
 
 @dataclass(frozen=True)
 class CodeRequest:
-    """A path of a source, and how to render its charts. `cluster` selects among the environments of the code."""
+    """A path of a source, and how to render its charts. `cluster` selects among the environments of the code.
+
+    With `is_typed`, a person named the paths, so they are read even if Git ignores them.
+    """
 
     path: str = ""
     namespace: str = ""
     release: str = ""
     values: Sequence[str] = ()
     cluster: str = ""
+    is_typed: bool = False
 
 
 @dataclass
@@ -81,10 +87,18 @@ def load_declared_objects(
     Raises NotFound if a path does not exist, is outside the source or is excluded from it.
     """
     source = named.source
-    path = _resolve_path(source, request.path)
-    request = replace(request, values=[_resolve_path(source, name) for name in request.values])
+    path = _resolve_path(source, request.path, is_typed=request.is_typed)
+    request = replace(
+        request, values=[_resolve_path(source, name, is_typed=request.is_typed) for name in request.values]
+    )
     is_folder = (source.path / path).is_dir()
-    folder_files = FolderFiles(source.path.resolve(), path if is_folder else dirname(path), source.exclude)
+    folder_files = FolderFiles(
+        source.path.resolve(),
+        path if is_folder else dirname(path),
+        source.exclude,
+        named_paths=[path, *request.values] if request.is_typed else (),
+        declared_patterns=list_declared_patterns(setup.settings, ("", *named.list_nested_clones())),
+    )
     if basename(path) in KUSTOMIZATION_FILE_NAMES:
         path = dirname(path)
 
@@ -100,7 +114,9 @@ def load_declared_objects(
     requested_names = {
         name
         for name, real in real_paths.items()
-        if is_requested(name) and (name == real or not is_requested(real))
+        if is_requested(name)
+        and real not in folder_files.ignored_inputs
+        and (name == real or not is_requested(real))
     }
     for repository, names in split_into_repositories(named, {name: name for name in real_paths}).items():
         if requested_paths := frozenset(
@@ -133,12 +149,13 @@ def load_declared_objects(
     return declared
 
 
-def _resolve_path(source: KnowledgeSource, path: str) -> str:
+def _resolve_path(source: KnowledgeSource, path: str, *, is_typed: bool) -> str:
     root = source.path.resolve()
     try:
         target = (root / path).resolve()
         relative_path = "" if target == root else target.relative_to(root).as_posix()
-        if target.exists() and (not relative_path or source.holds(relative_path)):
+        is_shared = not relative_path or source.holds(relative_path)
+        if target.exists() and is_shared and (is_typed or not IgnoredPaths(root).has_path(relative_path)):
             return relative_path
     except OSError, ValueError:  # it lies outside, or is no valid file name
         pass

@@ -7,7 +7,7 @@ import re
 from collections.abc import Mapping, Sequence
 from contextlib import suppress
 from pathlib import Path
-from posixpath import basename, dirname, join
+from posixpath import basename, dirname
 
 from interlock.core.errors import BadInput
 from interlock.core.formats.deployment_files import KUSTOMIZATION_FILE_NAMES
@@ -17,12 +17,14 @@ from interlock.core.formats.text_file import decode_text
 from interlock.core.text.path_patterns import is_path_excluded
 from interlock.index.chunks import FileWarning, RedactText
 from interlock.index.folder import SourceFile, read_file_bytes, walk_source_files
+from interlock.index.ignored_paths import IgnoredPaths
 from interlock.tools.iac.rendering.basis.model import Target
 from interlock.tools.iac.rendering.basis.unknowns import build_placeholder
 from interlock.tools.iac.rendering.evaluator import Evaluator
 from interlock.tools.iac.rendering.kubernetes.helmfile import HelmfileEnvironment
 from interlock.tools.iac.rendering.kubernetes.kustomizations import collect_kustomization_files
 from interlock.tools.iac.rendering.kubernetes.kustomize import Overlay
+from interlock.tools.iac.repositories.ignored_inputs import PathSelection, find_ignored_inputs
 from interlock.tools.iac.repositories.trees import map_linked_paths
 
 _MAX_FILE_BYTES = 20 * 1024 * 1024
@@ -32,30 +34,52 @@ class FolderFiles:
     """The files below `root` that no pattern excludes. `real_paths` also has those that links lead to.
 
     `folder` is read even if it is one that searches skip. `warnings` grows while files are read.
+    Of what Git ignores, it has the `named_paths`, which a person chose, and the `ignored_inputs` of renderers.
     """
 
-    def __init__(self, root: Path, folder: str = "", exclude: Sequence[str] = ()) -> None:
+    def __init__(
+        self,
+        root: Path,
+        folder: str = "",
+        exclude: Sequence[str] = (),
+        *,
+        named_paths: Sequence[str] = (),
+        declared_patterns: Sequence[str] = (),
+    ) -> None:
         self._root = root
+        self._exclude = exclude
+        self._ignored_paths = IgnoredPaths(root)
+        self._named_paths = PathSelection(self._ignored_paths, named_paths)
         self._files: dict[str, SourceFile] = {}
         self.warnings: list[FileWarning] = []
-        self._add_folder("", exclude)
+        self._add_folder("")
         if folder and not any(path.startswith(f"{folder}/") for path in self._files):
-            self._add_folder(folder, exclude)
+            self._add_folder(folder)
+        code_files = self.open_tree({path: path for path in self._files})
+        inputs = find_ignored_inputs(
+            self._ignored_paths, code_files, self._is_included, declared_patterns=declared_patterns
+        )
+        self.ignored_inputs = {file.path: file for file in inputs if file.path not in self._files}
+        self._files |= self.ignored_inputs
         self.outside_links: list[str] = []
-        self.real_paths = map_linked_paths(root, self._files, self.outside_links)
+        self.real_paths = map_linked_paths(root, self._files, self._is_ignored, self.outside_links)
 
     def open_tree(self, real_paths: Mapping[str, str]) -> Files:
         empty_files = dict.fromkeys(sorted(real_paths), b"")
         contents = FileTree(empty_files, lambda path, _: self._read_file(real_paths[path]))
         return FileTree(contents)  # so that a skim gets the contents too
 
-    def _add_folder(self, folder: str, exclude: Sequence[str]) -> None:
-        def is_included(path: str) -> bool:
-            return not is_path_excluded(join(folder, path), exclude)
+    def _is_included(self, path: str) -> bool:
+        return not is_path_excluded(path, self._exclude)
 
-        for file in walk_source_files(self._root / folder, self.warnings, is_included):
-            path = join(folder, file.path)
-            self._files[path] = SourceFile(path, (*Path(folder).parts, *file.resolved_parts), (0, 0, 0))
+    def _is_ignored(self, path: str) -> bool:
+        return self._ignored_paths.has_path(path) and self._named_paths.is_dead_end(path)
+
+    def _add_folder(self, folder: str) -> None:
+        files = walk_source_files(
+            self._root, self.warnings, self._is_included, folder=folder, is_ignored=self._is_ignored
+        )
+        self._files |= {file.path: file for file in files}
 
     def _read_file(self, path: str) -> bytes:
         content = read_file_bytes(self._root, self._files[path], _MAX_FILE_BYTES)
@@ -108,7 +132,7 @@ def find_drift_root(folder: Path, values_files: Sequence[Path] = ()) -> Path:
     if root is None:
         root = _find_outermost_named_folder(folder)
     inside = "" if root == folder else folder.relative_to(root).as_posix()
-    folder_files = FolderFiles(root, inside)
+    folder_files = FolderFiles(root, inside, named_paths=[inside])
     files = folder_files.open_tree(folder_files.real_paths)
     if list_deployed_targets(Evaluator(files), list_folder_files(files, inside)):
         folders.add(root)

@@ -5,15 +5,16 @@ files, backend files, modules and providers.
 from __future__ import annotations
 
 import os
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass
 from functools import cached_property
 from pathlib import Path
-from posixpath import basename, commonpath, dirname
+from posixpath import basename, commonpath, dirname, join
 
 from interlock.core.errors import BadInput
 from interlock.core.hcl.module_files import CODE_FILE_SUFFIXES, VARIABLE_FILE_SUFFIXES
 from interlock.core.hcl.terragrunt_configs import STACK_FILE, UNIT_FILE
+from interlock.index.ignored_paths import IgnoredPaths
 from interlock.tools.iac.terraform.code.file_reads import find_file_reads
 from interlock.tools.iac.terraform.code.tree import ModuleTree, build_module_tree
 from interlock.tools.iac.terraform.run.inputs import MAX_INPUT_BYTES, MAX_INPUT_FILES
@@ -39,6 +40,8 @@ class Survey:
 
     root: Path
     files: Mapping[str, bytes]
+    ignored_folders: frozenset[str] = frozenset()
+    """Those whose code Git ignores. Other code can call it, but it is no root."""
 
     @cached_property
     def units(self) -> Mapping[str, Unit]:
@@ -93,7 +96,8 @@ class Survey:
             for folder in self.module_trees.keys() - called_folders
             if _NON_ROOT_FOLDERS.isdisjoint(folder.split("/")) or find_declared_backend(self.files, folder)
         ]
-        return sorted({*roots, *self.units} - find_stack_templates(self.files))
+        folders = {*roots, *self.units} - find_stack_templates(self.files)
+        return sorted(folders - self.ignored_folders)
 
     def list_remote_modules(self) -> list[ModuleAddress]:
         """List the Git and registry modules that the code refers to."""
@@ -157,7 +161,21 @@ def scan_terraform_repository(repository_folder: Path) -> Survey:
             for name, file_content in files.items()
             if name.startswith(prefix)
         },
+        frozenset(
+            join(folder, "").removeprefix(prefix).rstrip("/")
+            for folder in _collect_ignored_folders(repository_folder, files)
+        ),
     )
+
+
+def _collect_ignored_folders(repository_folder: Path, paths: Iterable[str]) -> set[str]:
+    """Teams ignore the units that a stack generates, and deploy them all the same."""
+    ignored_paths = IgnoredPaths(repository_folder)
+    code_paths = [path for path in paths if path.endswith((*CODE_FILE_SUFFIXES, UNIT_FILE))]
+    shared_paths = [
+        path for path in code_paths if GENERATED_STACK_FOLDER in path or not ignored_paths.has_path(path)
+    ]
+    return set(map(dirname, code_paths)) - set(map(dirname, shared_paths))
 
 
 def _iter_read_folders(survey: Survey) -> Iterator[str]:

@@ -140,6 +140,8 @@ def _build_value(comparison: Comparison, environment: str) -> EffectiveValue:
 
 
 def _build_source_line(tree: Tree, assignment: Assignment) -> SourceLine:
+    if assignment.path in tree.ignored_inputs:
+        return SourceLine(place="a file that Git ignores", key=assignment.key, value="(not shown)")
     place = tree.source.qualify_path(tree.source_paths.get(assignment.path, assignment.path))
     if assignment.line:
         place += f":{assignment.line}"

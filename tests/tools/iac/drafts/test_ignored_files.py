@@ -1,0 +1,142 @@
+"""What Git ignores changes no output. A file that a renderer reads serves only to compute."""
+
+import json
+import random
+
+import pytest
+
+from interlock.core.errors import InterlockError
+from interlock.core.redaction import Redactor
+from interlock.replay.manifest import Replay
+from interlock.surfaces.cli.local_discovery import find_runbook_and_terraform_folders
+from interlock.tools.iac.terraform.setup.survey import scan_terraform_repository
+from interlock.tools.knowledge.folders import KnowledgeSource
+from interlock.tools.knowledge.library import KnowledgeBase
+from interlock.tools.registry import load_all_tools
+from tests.support.git_files import commit_files, run_git
+from tests.tools.iac.drafts.conftest import build_edit
+from tests.tools.iac.drafts.review_shop import write_recording
+
+pytestmark = pytest.mark.system
+CODE = """variable "factor" { default = 1 }
+resource "terraform_data" "zircon" { input = var.factor * 2 }
+"""
+MANIFEST = "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: zircon, namespace: shop}\ndata: {size: '%s'}\n"
+FILES = {
+    ".gitignore": ".env\nscratch/\n*.local.*\n*.tfvars\n",
+    "envs/prod/main.tf": CODE,
+    "deploy/prod/settings.yaml": MANIFEST % 1,
+    "runbooks/zircon.md": "# Zircon\n\nRestart zircon.\n",
+}
+IGNORED_FILES = {
+    ".env": "ZIRCON=private\n",
+    "zircon.local.md": "# Zircon\n\nPrivate notes on zircon.\n",
+    "zircon.local.yaml": MANIFEST % "private",
+    "scratch/main.tf": CODE,
+    "scratch/deep/zircon.md": "# Zircon\n\nA private draft.\n",
+}
+FOLDERS = ("", "envs/prod/", "deploy/prod/", "runbooks/")
+EDIT = build_edit("envs/prod/main.tf", "* 2", "* 4")
+ARGUMENTS_BY_TOOL = {
+    "iac_draft": [{"title": "Edit", "edits": [EDIT]}, {"title": "Edit", "delete": [".env"]}],
+    "iac_drift": [{"path": path} for path in ("deploy", "zircon.local.yaml", "deploy/prod/scratch")],
+    "iac_grep": [{"pattern": "zircon"}, {"pattern": "zircon", "change": "HEAD.."}],
+    "iac_history": [{"path": "envs/prod/main.tf"}, {"path": ".env"}],
+    "iac_owner": [{"kind": "ConfigMap", "name": "zircon", "namespace": "shop"}],
+    "iac_read": [{"paths": ["**"]}, {"paths": [".env"]}, {"paths": ["**"], "change": "HEAD.."}],
+    "iac_references": [{"name": "var.factor"}],
+    "iac_review": [{"code_only": True}],
+    "iac_search": [{"query": "zircon"}],
+    "iac_values": [{"setting": "input"}],
+    "runbook_read": [{"path": "runbooks/zircon.md"}, {"path": "zircon.local.md"}],
+    "runbook_search": [{"query": "zircon"}],
+}
+
+
+def write_files(folder, files):
+    for path, text in files.items():
+        (folder / path).parent.mkdir(parents=True, exist_ok=True)
+        (folder / path).write_text(text)
+
+
+@pytest.fixture
+def call_tool(calls, served, repository, tmp_path):
+    """Call a tool on a work tree with one edit, and return all that it shows."""
+    commit_files(repository, FILES)
+    write_files(repository, {"envs/prod/main.tf": CODE.replace("* 2", "* 2 * 3")})
+    cluster = served(Replay.load(write_recording(tmp_path / "cluster.json")))
+
+    def call_with_new_library(name, arguments):
+        library = KnowledgeBase([KnowledgeSource(repository)], clean=Redactor().clean_text, rules="test")
+        try:
+            evidence = calls(library, cluster=cluster).call_tool(name, arguments)
+        except InterlockError as error:
+            return f"refused: {error.format_with_hint()}"
+        return f"{evidence.text}\n{json.dumps(evidence.data)}\n{evidence.limits}\n{evidence.locators}"
+
+    return call_with_new_library
+
+
+def test_the_property_covers_each_tool_that_reads_a_source():
+    assert {name for name, tool in load_all_tools().items() if "knowledge" in tool.systems} <= set(
+        ARGUMENTS_BY_TOOL
+    )
+
+
+@pytest.mark.parametrize("seed", range(2))
+def test_an_ignored_file_that_no_renderer_reads_changes_no_output(call_tool, repository, seed):
+    def call_all_tools():
+        return {name: [call_tool(name, args) for args in cases] for name, cases in ARGUMENTS_BY_TOOL.items()}
+
+    old_outputs = call_all_tools()
+    assert [outputs[0] for outputs in old_outputs.values() if outputs[0].startswith("refused")] == []
+    generator = random.Random(seed)
+    for path, text in IGNORED_FILES.items():
+        write_files(repository, {folder + path: text for folder in generator.sample(FOLDERS, 3)})
+    (repository / "link.local.d").symlink_to("envs/prod")
+    new_outputs = call_all_tools()
+    assert [name for name in old_outputs if new_outputs[name] != old_outputs[name]] == []
+
+
+def test_an_ignored_variable_file_serves_only_to_compute(call_tool, repository):
+    write_files(repository, {"envs/prod/own.auto.tfvars": 'factor = 1100 # private\nunused = "private"\n'})
+    outputs = {name: call_tool(name, cases[0]) for name, cases in ARGUMENTS_BY_TOOL.items()}
+    outputs["change"] = call_tool("iac_read", {"paths": ["**"], "change": "HEAD.."})
+    outputs["variable"] = call_tool("iac_values", {"setting": "factor"})
+    assert "2200 → 6600" in outputs["iac_review"]
+    assert "6600 → 13200" in outputs["iac_draft"]
+    assert "6600" in outputs["iac_values"]
+    assert [text for text in outputs.values() if "own.auto" in text or "private" in text] == []
+
+
+def test_ignored_modules_that_the_code_calls_are_computed(call_tool, repository):
+    caller = 'module "part" { source = "%s" }\noutput "size" { value = module.part.size }\n'
+    write_files(
+        repository,
+        {
+            "envs/prod/main.tf": CODE.replace("* 2", "* module.part.size") + caller % "../../scratch/outer",
+            "scratch/outer/main.tf": caller % "../inner",
+            "scratch/inner/main.tf": 'output "size" { value = 77 }\n',
+        },
+    )
+    review_text = call_tool("iac_review", {"code_only": True})
+    assert "2 → 77" in review_text
+    assert "(1 changed file)" in review_text
+
+
+def test_a_file_that_is_no_longer_tracked_is_not_quoted(call_tool, repository):
+    write_files(repository, {".env": "MODE=shared\n"})
+    run_git(repository, "add", "--force", ".env")
+    run_git(repository, "commit", "-q", "-m", "Add settings")
+    assert "shared" in call_tool("iac_read", {"paths": [".env"]})
+    run_git(repository, "rm", "-q", "--cached", ".env")
+    write_files(repository, {".env": "MODE=private\n"})
+    assert "private" not in call_tool("iac_review", {"code_only": True})
+
+
+def test_init_proposes_no_ignored_folder(repository):
+    commit_files(repository, FILES)
+    write_files(repository, {"scratch/main.tf": CODE, "scratch/runbooks/own.md": "# Own\n"})
+    folders = find_runbook_and_terraform_folders(repository)
+    assert (folders.runbooks, folders.terraform) == ((repository / "runbooks",), (repository / "envs/prod",))
+    assert scan_terraform_repository(repository).plannable_folders == ["envs/prod"]
