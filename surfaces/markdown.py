@@ -10,7 +10,6 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator
 from dataclasses import dataclass, replace
-from functools import cache
 from typing import TYPE_CHECKING
 
 from interlock.agent.answers.parts import Code, Table
@@ -54,13 +53,12 @@ Element = Paragraph | Code | Table
 _LITERAL_MARK_PATTERN = re.compile(r"__++|(?<=/)\*(?!\*)|\*(?=/|\.\w)|(?<=\w)\*(?=\w)")
 
 
-@cache
-def get_markdown_parser() -> MarkdownIt:
-    """Return the Markdown parser that all surfaces share: CommonMark with tables and without HTML."""
-    from markdown_it import MarkdownIt
+def build_markdown_parser() -> MarkdownIt:
+    """Return a new parser of the Markdown that all surfaces show: CommonMark with tables and without HTML."""
+    from interlock.core.formats.markdown_parser import build_commonmark_parser
 
     # A line such as `[ERROR]: timeout` would vanish as the definition of a link.
-    parser = MarkdownIt("commonmark", {"html": False}).enable("table").disable("reference")
+    parser = build_commonmark_parser(allows_html=False).enable("table").disable("reference")
     parser.block.ruler.at("table", _parse_whole_table, {"alt": ["paragraph"]})
     parser.inline.ruler.before("emphasis", "literal_mark", _parse_literal_mark)
     return parser
@@ -99,7 +97,7 @@ def parse_markdown(text: str) -> list[Element]:
     """Parse Markdown into its paragraphs, code blocks and tables, in order."""
     from markdown_it.tree import SyntaxTreeNode
 
-    return list(_iter_block_elements(SyntaxTreeNode(get_markdown_parser().parse(text)), Paragraph(())))
+    return list(_iter_block_elements(SyntaxTreeNode(build_markdown_parser().parse(text)), Paragraph(())))
 
 
 def close_unfinished_markdown(draft: str) -> str:

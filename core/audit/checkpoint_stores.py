@@ -207,7 +207,7 @@ def _create_s3_client() -> _S3Client:
         import boto3
     except ImportError:
         raise NotServed("S3 needs the aws extra", hint=format_install_command("boto3")) from None
-    client: _S3Client = boto3.client("s3")
+    client: _S3Client = boto3.Session().client("s3")  # threads cannot share the default session
     return client
 
 

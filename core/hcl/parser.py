@@ -13,7 +13,7 @@ from functools import cache
 from typing import TYPE_CHECKING
 
 if TYPE_CHECKING:
-    from tree_sitter import Node, Parser
+    from tree_sitter import Language, Node, Parser
 
 MAX_PARSE_CHARS, MAX_UNBALANCED_CHARS = 256 * 1024, 32 * 1024
 _MAX_KEPT_SPACES = 200
@@ -32,7 +32,7 @@ def parse_hcl(text: str, *, allow_errors: bool = False) -> Node | None:
     plain_text, space_count = NON_ASCII_SPACE_PATTERN.subn(" ", text)
     # Such a space is part of a string's value, so it stays where that is safe.
     for candidate in (text, plain_text) if 0 < space_count <= _MAX_KEPT_SPACES else (plain_text,):
-        root = _load_hcl_parser().parse(candidate.encode("utf-8", "replace")).root_node
+        root = _build_hcl_parser().parse(candidate.encode("utf-8", "replace")).root_node
         if not root.has_error:
             return root
     return root if allow_errors else None
@@ -80,9 +80,16 @@ def iter_descendants(node: Node) -> Iterator[Node]:
         yield node
 
 
+def _build_hcl_parser() -> Parser:
+    """A parser serves one thread at a time, and a new one costs microseconds."""
+    import tree_sitter
+
+    return tree_sitter.Parser(_load_hcl_language())
+
+
 @cache
-def _load_hcl_parser() -> Parser:
+def _load_hcl_language() -> Language:
     import tree_sitter
     import tree_sitter_hcl
 
-    return tree_sitter.Parser(tree_sitter.Language(tree_sitter_hcl.language()))
+    return tree_sitter.Language(tree_sitter_hcl.language())

@@ -79,7 +79,7 @@ def open_wire(model_config: HostedModel, **client_options: Any) -> EmbeddingApi:
 def _create_boto3_invoker(model: str, region: str) -> Invoke:
     def invoke_model(body: Mapping[str, object]) -> Any:  # noqa: ANN401 - JSON, checked by the caller
         try:
-            create_client = import_module("boto3").client
+            session_class = import_module("boto3").Session  # threads cannot share the default session
             errors = import_module("botocore.exceptions")
         except ImportError:
             raise BadInput(
@@ -87,7 +87,7 @@ def _create_boto3_invoker(model: str, region: str) -> Invoke:
                 hint=f"{format_install_command('boto3')}, or name a key's variable as key_variable",
             ) from None
         try:
-            client = create_client("bedrock-runtime", region_name=region)
+            client = session_class().client("bedrock-runtime", region_name=region)
             response = client.invoke_model(modelId=model, body=json.dumps(body))
             return json.loads(response["body"].read())
         except (errors.BotoCoreError, errors.ClientError, ValueError) as error:

@@ -63,9 +63,9 @@ def list_code_fences(lines: Sequence[str]) -> list[tuple[range, Token]]:
 
 def _parse_blocks(lines: Sequence[str]) -> list[Token]:
     """Sites render Markdown within HTML, so a tag hides nothing here."""
-    from markdown_it import MarkdownIt
+    from interlock.core.formats.markdown_parser import build_commonmark_parser
 
-    parser = MarkdownIt("commonmark").disable(["inline", "html_block", "reference"])
+    parser = build_commonmark_parser(allows_html=True).disable(["inline", "html_block", "reference"])
     return parser.parse("\n".join(lines).replace("\r", " "))
 
 

@@ -105,9 +105,9 @@ def iter_paragraphs(lines: Sequence[str]) -> Iterator[range]:
 
 
 def _parse_markdown(lines: Sequence[str]) -> PageMarkup:
-    from markdown_it import MarkdownIt
+    from interlock.core.formats.markdown_parser import build_commonmark_parser
 
-    parser = MarkdownIt("commonmark").enable("table").disable("inline")
+    parser = build_commonmark_parser(allows_html=True).enable("table").disable("inline")
     tokens = parser.parse("\n".join(lines).replace("\r", " "))
     fenced_lines = {
         index + 1 for token in tokens if token.type == "fence" and token.map for index in range(*token.map)

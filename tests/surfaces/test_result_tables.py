@@ -24,7 +24,7 @@ from interlock.surfaces.cli.answer_layout import lay_out_answer
 from interlock.surfaces.http.pages.chat.answer import TurnView
 from interlock.surfaces.http.pages.chat.markdown import render_turn_as_markdown
 from interlock.surfaces.http.pages.chat.turn import render_turn_article
-from interlock.surfaces.markdown import get_markdown_parser
+from interlock.surfaces.markdown import build_markdown_parser
 from interlock.surfaces.result_tables import render_csv
 from interlock.surfaces.slack.answerer import build_answer_message
 from interlock.surfaces.slack.charts import list_message_variants
@@ -79,7 +79,7 @@ def test_every_surface_shows_the_same_cells_and_cautions(seed):
         assert re.search(r"[\s█]+".join(map(re.escape, ["column_0", "column_1", *cells])), text), surface
         assert text.index("Partial, not the total. Not read: ml") < text.index("column_0"), surface
         assert QUERY in text
-    exported_html = get_markdown_parser().render(render_turn_as_markdown(view))
+    exported_html = build_markdown_parser().render(render_turn_as_markdown(view))
     assert "Partial" in exported_html
     assert not re.search("<h1|<strong>b", exported_html)
     header, *csv_rows = csv.reader(io.StringIO(render_csv(view.answer.tables[0])))

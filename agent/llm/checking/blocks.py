@@ -35,10 +35,10 @@ def find_code_and_table_blocks(text: str) -> list[Block]:
     """Return the fenced code blocks and the tables of a Markdown text, including those inside lists."""
     if not any(marker in text for marker in ("```", "~~~", "|")):
         return []
-    from markdown_it import MarkdownIt
+    from interlock.core.formats.markdown_parser import build_commonmark_parser
 
     line_starts = [0, *(match.end() for match in re.finditer(r"\r\n?|\n", text)), len(text) + 1]
-    tokens = MarkdownIt("commonmark", {"html": False}).enable("table").parse(text)
+    tokens = build_commonmark_parser(allows_html=False).enable("table").parse(text)
     blocks = []
     for index, token in enumerate(tokens):
         if token.map and token.type in ("fence", "table_open"):

@@ -93,11 +93,11 @@ def _find_inline_code(markdown: str, start: int, end: int) -> list[Snippet]:
 def _find_blocks(markdown: str) -> list[Snippet]:
     if not any(marker in markdown for marker in ("```", "~~~", "    ", "\t")):
         return []
-    from markdown_it import MarkdownIt
+    from interlock.core.formats.markdown_parser import build_commonmark_parser
 
     line_starts = [0, *(match.end() for match in re.finditer(r"\r\n?|\n", markdown)), len(markdown)]
     blocks = []
-    for token in MarkdownIt("commonmark", {"html": False}).disable("inline").parse(markdown):
+    for token in build_commonmark_parser(allows_html=False).disable("inline").parse(markdown):
         if token.map and token.type in ("fence", "code_block"):
             first_line, end_line = token.map
             block = Snippet(

@@ -7,6 +7,7 @@ import os
 import sys
 
 from interlock.surfaces.cli.startup.generated_packages import defer_generated_packages
+from interlock.surfaces.cli.startup.serial_imports import serialize_imports
 
 _FIRST_GC_THRESHOLD = 400_000
 """The new objects before the first garbage collection. Most belong to modules, which leave no garbage."""
@@ -30,6 +31,7 @@ _SWITCH_SECONDS = 0.001
 def tune_process(command: str) -> None:
     """Tune this process for a command. Call it before the command's code is imported."""
     _postpone_garbage_collection(_GC_THRESHOLDS_BY_COMMAND.get(command, _DEFAULT_GC_THRESHOLD))
+    serialize_imports()
     if command in ("serve", "slack"):
         sys.setswitchinterval(_SWITCH_SECONDS)
     # A service starts once, and may hold the signing key. It runs on unchanged libraries.

@@ -14,7 +14,7 @@ from interlock.agent.answers.answer import CAUTION_PREFIX, DANGER_PREFIX
 from interlock.core.redaction.markdown_safety import sanitize_markdown
 from interlock.surfaces.http.pages.chat.answer_text import AnswerTextRenderer
 from interlock.surfaces.http.pages.html import Html, join_html, render_tag
-from interlock.surfaces.markdown import get_hidden_address, get_markdown_parser
+from interlock.surfaces.markdown import build_markdown_parser, get_hidden_address
 
 _TAG_BY_NODE_TYPE = {
     "paragraph": "p",
@@ -33,12 +33,12 @@ _TAG_BY_NODE_TYPE = {
 
 def render_markdown_html(text: str, renderer: AnswerTextRenderer, hosts: Collection[str] = ()) -> Html:
     """Render a model's Markdown text as HTML."""
-    return _render_child_nodes(SyntaxTreeNode(get_markdown_parser().parse(text)), renderer, hosts)
+    return _render_child_nodes(SyntaxTreeNode(build_markdown_parser().parse(text)), renderer, hosts)
 
 
 def render_inline_markdown(text: str, renderer: AnswerTextRenderer) -> Html:
     """Render one line of Markdown as HTML, with code and emphasis but no block elements."""
-    return _render_child_nodes(SyntaxTreeNode(get_markdown_parser().parseInline(text)), renderer, hosts=())
+    return _render_child_nodes(SyntaxTreeNode(build_markdown_parser().parseInline(text)), renderer, hosts=())
 
 
 def select_warning_class(text: str) -> str | None:
