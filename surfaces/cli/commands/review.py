@@ -136,7 +136,7 @@ _RANGE_PATTERN = re.compile(r"\w[\w./~^-]{0,120}(?<![/.])\.{2,3}(?:\w[\w./~^-]{0
     multiple=True,
     metavar="WHAT",
     help="Exit with 5 on `stop`; on `danger`, which adds lost data, destruction, exposure, privilege, a missing"
-    " renderer and a unit that no longer renders; on `review`, which is anything but a pass; or on the id of a rule (repeatable).",
+    " renderer, a unit that no longer renders and the time limit; on `review`, which is anything but a pass; or on the id of a rule (repeatable).",
 )
 @add_cluster_option
 @add_source_and_demo_options

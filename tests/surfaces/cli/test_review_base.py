@@ -236,3 +236,25 @@ def test_the_gate_says_what_the_verdict_stop_means(interlock, clone):
     assert (change_result.code, plan_result.code) == (5, 5)
     assert "--fail-on review: the verdict is stop, so this change must be corrected" in change_result.err
     assert "--fail-on review: the verdict is stop, so this plan must be corrected" in plan_result.err
+
+
+def test_a_review_that_reaches_its_time_limit_fails_on_danger(interlock, clone, monkeypatch):
+    run_git(clone, "switch", "-q", "main")
+    commit_files(clone, {"interlock.yaml": SETTINGS + "rendering: {max_seconds: 0.000001}\n"})
+    commit_files(clone, {"k8s/api.yaml": MANIFESTS.replace("api:1", "api:2")})
+    arguments = ("review", "HEAD~1..HEAD", "--base", "main", "--code-only", "--fail-on", "danger", "--json")
+    result = interlock(*arguments)
+    assert (result.code, json.loads(result.out)["is_late"]) == (5, True)
+    assert "rendering.max_seconds" in result.err
+    monkeypatch.setenv("INTERLOCK_RENDERING__MAX_SECONDS", "3600")
+    assert interlock(*arguments).code == 0
+
+
+def test_drift_reads_the_ignored_files_that_a_person_names(interlock, clone, cluster_url):
+    commit_files(clone, {".gitignore": "own.yaml\nout/\n"})
+    (clone / "out").mkdir()
+    for path in ("k8s/own.yaml", "out/api.yaml"):
+        (clone / path).write_text(MANIFESTS.replace("api:1", "api:77"))
+    for arguments, is_read in ((["k8s"], False), (["-f", "k8s/own.yaml"], True), (["out"], True)):
+        result = interlock("drift", *arguments, "--cluster-url", cluster_url)
+        assert (result.code, "api:77" in result.out) == (0, is_read)

@@ -255,7 +255,9 @@ class Evaluator:
                     )
                 evaluation = replace(evaluation, packages=(*rendering.packages, *packages))
         except Unreachable as error:  # a busy machine may succeed next time
-            return Evaluation(notes=(f"not evaluated: {error.message}",), is_complete=False)
+            return Evaluation(
+                notes=(f"not evaluated: {error.message}",), is_complete=False, failure=type(error)
+            )
         except InterlockError as error:
             evaluation = Evaluation(
                 notes=(f"not evaluated: {error.message}",),

@@ -123,6 +123,13 @@ class RenderingSettings(StrictModel):
         description="Patterns for the folders of charts, overlays and roots that nothing deploys. A review does not "
         "judge them, unless a deployer or another setting names them. Drafts and approvals ignore this list.",
     )
+    max_seconds: float = Field(
+        default=120,
+        gt=0,
+        le=86_400,
+        description="The time limit for rendering one change, in seconds. A review that reaches it fails "
+        "`--fail-on danger`. One run of a program may take a quarter of it, and at least 30 seconds.",
+    )
 
     @model_validator(mode="after")
     def _check_placeholders(self) -> Self:

@@ -70,7 +70,6 @@ from interlock.tools.iac.terraform.workspaces import Workspaces
 if TYPE_CHECKING:
     from interlock.tools.iac.terraform.team_plans import TeamPlans
 
-MAX_SECONDS = 120
 _MAX_DRAFT_DIFFERENCES = 40
 _MAX_REVIEW_DIFFERENCES = 200
 """Those of one unit. A draft's must fit on a card."""
@@ -92,13 +91,14 @@ class TreeComparison:
         base: Evaluator,
         changes: Sequence[ChangedFile],
         redact: RedactText,
-        seconds: float = MAX_SECONDS,
+        seconds: float | None = None,
         new_texts: Mapping[str, bytes | None] | None = None,
         old_submodules: Sequence[MissingPath] | None = None,
         *,
         is_review: bool = False,
     ) -> None:
-        """`new_texts` are the changed files for an evaluator that redacts them itself.
+        """`new_texts` are the changed files for an evaluator that redacts them itself. `seconds` replaces
+        the time limit of the settings.
 
         `old_submodules` have the pins before the change, if it can move them. Only a review tells guesses apart,
         and skips the Terraform modules that the change cannot reach.
@@ -107,7 +107,10 @@ class TreeComparison:
         base = self._submodules.base
         self._redact = redact
         self.other_findings: Sequence[ChangeFinding] = ()
-        self._deadline = time.monotonic() + seconds
+        self.max_seconds = base.setup.settings.max_seconds if seconds is None else seconds
+        self._deadline = time.monotonic() + self.max_seconds
+        self.is_late = False
+        """Whether the time limit has ended some of the work."""
         texts = new_texts or {file.path: file.redacted_after for file in changes}
         self._tree = ChangedTree(base, {**self._submodules.new_texts, **texts}, self._deadline)
         if is_review:
@@ -156,6 +159,7 @@ class TreeComparison:
             self._loose_units = list_loose_units(self._tree, changes, self._target_units)
         self._target_units += iter_application_set_units(self._tree, [*pairs, *self._tree.unchanged_pairs])
         self.units = [*self._target_units, *self._loose_units]
+        self.is_late |= finder.is_late
 
     @property
     def tree(self) -> ChangedTree:
@@ -357,7 +361,10 @@ class TreeComparison:
             map_in_threads(render_side, sides, RENDERING_THREADS)
 
     def _has_time(self) -> bool:
-        return time.monotonic() < self._deadline
+        """Ask only before work that is then left out."""
+        if time.monotonic() >= self._deadline:
+            self.is_late = True
+        return not self.is_late
 
     def _build_effect(self, unit: UnitComparison, checker: TerraformChecker, limit: int) -> UnitEffect:
         pair = unit.pair

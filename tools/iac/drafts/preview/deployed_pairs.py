@@ -115,6 +115,7 @@ class DeployedPairFinder:
     def __init__(self, tree: ChangedTree, deadline: float) -> None:
         self._tree = tree
         self._deadline = deadline
+        self.is_late = False
         self._base = _Side(tree.base)
         self._head = _Side(tree.head)
         self._known_pairs = {_identify_pair(pair.before, pair.after) for pair in tree.pairs}
@@ -158,6 +159,7 @@ class DeployedPairFinder:
         releases: list[HelmRelease] = []
         for parent in self._iter_possible_users(origin, manifest):
             if time.monotonic() >= self._deadline:
+                self.is_late = True
                 return
             objects = self._base.map_objects(parent.before) | self._head.map_objects(parent.after)
             for name, owner in objects.items():

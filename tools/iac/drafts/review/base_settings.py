@@ -33,6 +33,7 @@ _REVIEWED_PATH_KEYS = {
 _SOURCE_SETTINGS = (
     ("upstream",),
     ("registries",),
+    ("rendering", "max_seconds"),
     ("rendering", "not_deployed"),
     ("rendering", "variables"),
     ("terraform", "module_sources"),

@@ -31,7 +31,7 @@ from interlock.tools.iac.drafts.review.loaded_changes import load_change
 from interlock.tools.iac.drafts.review.placement import Placement, place_units
 from interlock.tools.iac.drafts.review.quoted_lines import iter_quoted_diffs
 from interlock.tools.iac.drafts.review.ranges import read_author_claim, resolve_change
-from interlock.tools.iac.drafts.review.render_failures import iter_render_failures
+from interlock.tools.iac.drafts.review.render_failures import is_review_late, iter_render_failures
 from interlock.tools.iac.drafts.review.rendered_manifests import RenderedManifests
 from interlock.tools.iac.drafts.review.report import (
     ChangeReview,
@@ -168,6 +168,7 @@ def _complete_review(
             "unjudged": unjudged,
             "lacks_reads": verdict == "incomplete",
             "render_failures": tuple(dict.fromkeys(iter_render_failures(comparison))),
+            "is_late": is_review_late(comparison),
             "summary": summarize_change(preview, units, is_unjudged=bool(unjudged)),
             "coverage": _count_coverage(affected_units, preview, placement, is_code_only=args.code_only),
             "units": units,

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from interlock.core.errors import PolicyDenied
+from interlock.core.errors import PolicyDenied, Unreachable
 from interlock.tools.iac.drafts.preview import TreeComparison
 from interlock.tools.iac.drafts.preview.inert_files import is_inert_edit
 from interlock.tools.iac.drafts.preview.units import UnitComparison
@@ -16,10 +16,13 @@ from interlock.tools.sources.upstream.packages import PackageUnavailable
 
 _PROGRAM_FAILURES = (ProgramMissing, PolicyDenied)
 _NO_PROGRAM = "a program that renders this change is missing, or has no sandbox"
+_LATE_FAILURE = "the review reached its time limit"
 
 
 def iter_render_failures(comparison: TreeComparison) -> Iterator[str]:
     tree = comparison.tree
+    if is_review_late(comparison):
+        yield f"{_LATE_FAILURE}; raise `rendering.max_seconds`, which is {comparison.max_seconds:g}"
     for file in comparison.changes:
         readers = list_readers(file, comparison.units)
         if is_inert_edit(file, is_read=bool(readers)):
@@ -37,10 +40,17 @@ def iter_render_failures(comparison: TreeComparison) -> Iterator[str]:
         yield from (f"{unit.label} no longer renders" for unit in units if _is_broken(unit))
 
 
+def is_review_late(comparison: TreeComparison) -> bool:
+    """Return whether the review, or a program that renders a deployed unit, ran out of time."""
+    units = [unit for unit in comparison.units if not is_undeployed(unit)]
+    failures = [evaluation.failure for unit in units for evaluation in (unit.before, unit.after)]
+    return comparison.is_late or Unreachable in failures
+
+
 def _is_broken(unit: UnitComparison) -> bool:
     """An `error` is a stop already. A source that cannot be followed is like an unfetched package."""
     failure = unit.after.failure
     if unit.error or failure is None or isinstance(unit.pair.after, FailedTarget):
         return False
     was_rendered = unit.before.is_complete and bool(unit.before.settings)
-    return was_rendered and not issubclass(failure, (PackageUnavailable, *_PROGRAM_FAILURES))
+    return was_rendered and not issubclass(failure, (PackageUnavailable, Unreachable, *_PROGRAM_FAILURES))

@@ -113,7 +113,9 @@ class ChangeReview(ToolData):
     quoted_diffs: tuple[FileDiff, ...] = ()
     """The edits whose old and new text no rendered value shows."""
     render_failures: tuple[str, ...] = ()
-    """The gaps that fail `--fail-on danger`: a needed program is missing, or a unit no longer renders."""
+    """The gaps that fail `--fail-on danger`: a missing program, a unit that no longer renders, or the time limit."""
+    is_late: bool = False
+    """Whether it reached its time limit."""
     edited_settings: tuple[str, ...] = ()
     summary: str = ""
     coverage: ReviewCoverage = ReviewCoverage()
@@ -171,6 +173,11 @@ class ChangeReview(ToolData):
 
     def suggest_next_step(self) -> str:
         """Name the command that checks more. The text holds nothing from the repository."""
+        if self.is_late:
+            return (
+                "raise the time limit with `rendering.max_seconds` in the target branch's settings, "
+                "or with INTERLOCK_RENDERING__MAX_SECONDS"
+            )
         if self.render_failures:
             return "install the missing program, or mend the unit that no longer renders"
         if self.team_plan_problems:

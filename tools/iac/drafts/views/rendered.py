@@ -14,7 +14,6 @@ from typing import Any
 import yaml
 from pydantic import JsonValue
 
-from interlock.tools.iac.drafts.preview import MAX_SECONDS
 from interlock.tools.iac.drafts.preview.hidden_fields import HIDDEN_VALUE
 from interlock.tools.iac.drafts.preview.secret_fields import SecretFields, find_secret_fields
 from interlock.tools.iac.drafts.preview.terraform_pruning import is_pruned, widen_unit
@@ -43,7 +42,7 @@ def build_rendered_view(change: LoadedChange) -> View:
     view = View(gaps=scope.gaps)
     secret_paths = collect_secret_paths(change.trees.before, change.trees.after)
     folders: set[str] = set()
-    deadline = time.monotonic() + MAX_SECONDS
+    deadline = time.monotonic() + change.compare_trees().max_seconds
     for reviewed_unit in scope.units:
         if is_pruned(reviewed_unit.pair) and time.monotonic() >= deadline:
             view.gaps.append(f"{reviewed_unit.label}: {LATE_NOTE}")

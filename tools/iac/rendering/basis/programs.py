@@ -28,6 +28,7 @@ from interlock.core.process.sandbox import describe_inherited_memory_limit, reso
 from interlock.core.process.scratch import move_to_scratch, open_scratch_folder
 from interlock.core.slots import SlotPool
 from interlock.index.code.cache_file import CacheFolder
+from interlock.tools.iac.rendering.basis.setup import get_rendering_settings
 
 MEMORY_VARIABLE = "INTERLOCK_RENDER_MEMORY_MB"
 _DEFAULT_MEMORY_MB = 450
@@ -36,7 +37,7 @@ _MIN_MEMORY_MB = 300
 _MAX_ADDRESS_BYTES = 16_000_000_000
 """Go reserves far more addresses than it uses."""
 _GO_VARIABLES = {"GOMAXPROCS": "2", "GOGC": "400"}
-_TIMEOUT_SECONDS = 30.0
+_MIN_TIMEOUT_SECONDS = 30.0
 _MAX_OUTPUT_BYTES = 20_000_000
 _MAX_REASON_CHARS = 240
 _LOG_ENTRY_PATTERN = re.compile(r'"command failed" err="(.*)')
@@ -222,6 +223,6 @@ def _run_in_sandbox(job: _Job, root: Path, memory_mb: int) -> Finished:
             sandbox=sandbox,
             cwd=root,
             given=job.stdin.encode(),
-            seconds=_TIMEOUT_SECONDS,
+            seconds=max(_MIN_TIMEOUT_SECONDS, get_rendering_settings().max_seconds / 4),
             limit=_MAX_OUTPUT_BYTES,
         )
