@@ -1,7 +1,7 @@
 """Reads the method, the path and the status of a request from a line of an access log.
 
-Sources: the Common Log Format (nginx, Apache, Envoy, uvicorn), HAProxy's manual (8.2.3 and 8.5), Gin's default logger, and the
-usual field names of logfmt and JSON.
+Sources: the Common Log Format (nginx, Apache, Envoy, uvicorn), HAProxy's manual (8.2.3 and 8.5), Gin's default logger, the access
+logs of AWS load balancers, and the usual field names of logfmt and JSON.
 """
 
 from __future__ import annotations
@@ -9,6 +9,7 @@ from __future__ import annotations
 from dataclasses import dataclass
 
 from interlock.core.text.linear_regex import compile_linear
+from interlock.tools.sources.logs.status_fields import STATUS_NAME_END_REGEX, read_http_status
 
 _METHOD_REGEX = r"(?P<method>GET|HEAD|POST|PUT|PATCH|DELETE|OPTIONS)"
 _PATH_REGEX = r"(?P<path>/[^\s\"?]{0,300})"
@@ -25,12 +26,15 @@ _HAPROXY_LOG_PATTERN = compile_linear(
 _GIN_LOG_PATTERN = compile_linear(
     rf"\| {_STATUS_REGEX} \|[^|]{{1,30}}\|[^|]{{1,50}}\| {_METHOD_REGEX} +\"{_PATH_REGEX}"
 )
-_STATUS_FIELD_PATTERN = compile_linear(_STATUS_FIELD_REGEX + _STATUS_REGEX)
-_FIELD_PATTERNS = (
-    compile_linear(rf"[mM]ethod[\"']?[=:]\s?\"?{_METHOD_REGEX}"),
-    compile_linear(rf"(?:[pP]ath|uri|url|route)[\"']?[=:]\s?\"?{_PATH_REGEX}"),
-    _STATUS_FIELD_PATTERN,
+_AWS_LOG_PATTERN = compile_linear(
+    rf" (?:-1|\d+\.\d+) {_STATUS_REGEX} (?:\d{{3}}|-) \d+ \d+ \"{_METHOD_REGEX} \w+://[^/\s]*{_PATH_REGEX}"
 )
+_STATUS_FIELD_PATTERN = compile_linear(_STATUS_FIELD_REGEX + _STATUS_REGEX)
+_ANY_STATUS_FIELD_PATTERN = compile_linear(
+    rf"(?P<name>[\w.-]*{STATUS_NAME_END_REGEX})[\"']?[=:]\s?\"?{_STATUS_REGEX}"
+)
+_METHOD_FIELD_PATTERN = compile_linear(rf"[mM]ethod[\"']?[=:]\s?\"?{_METHOD_REGEX}")
+_PATH_FIELD_PATTERN = compile_linear(rf"(?:[pP]ath|uri|url|route)[\"']?[=:]\s?\"?{_PATH_REGEX}")
 _HAPROXY_FAILURE_REASONS = {
     "sH": "HAProxy's timeout server ran out after {} ms",
     "sC": "HAProxy's timeout connect ran out after {} ms",
@@ -61,8 +65,21 @@ def parse_access_log_line(text: str) -> Request | None:
     if match := _HAPROXY_LOG_PATTERN.search(text):
         failure_reason = _HAPROXY_FAILURE_REASONS.get(match["ended"], "").format(match["took"])
         return Request(match["method"], match["path"], match["status"], failure_reason)
-    method, path, status = (field.search(text) for field in _FIELD_PATTERNS)
-    return Request(method["method"], path["path"], status["status"]) if method and path and status else None
+    if "://" in text and (match := _AWS_LOG_PATTERN.search(text)):
+        return Request(match["method"], match["path"], match["status"])
+    return _parse_request_fields(text)
+
+
+def _parse_request_fields(text: str) -> Request | None:
+    method = _METHOD_FIELD_PATTERN.search(text)
+    path = _PATH_FIELD_PATTERN.search(text) if method else None
+    if not (method and path):
+        return None
+    fields = {"method": method["method"]}
+    for status_field in _ANY_STATUS_FIELD_PATTERN.finditer(text):
+        fields.setdefault(status_field["name"], status_field["status"])
+    status = read_http_status(fields)
+    return Request(method["method"], path["path"], str(status)) if status else None
 
 
 def find_http_status(text: str) -> str:

@@ -122,6 +122,8 @@ class LogLine:
     """The fields of a structured line other than its message, time, level and origin."""
     trace_row_count: int = 0
     """Number of rows that follow this line in the log and are included in `message`."""
+    is_structured_record: bool = field(default=False, compare=False)
+    """Whether a program wrote the line as JSON with its own level. It then continues no other record."""
 
     @property
     def text(self) -> str:

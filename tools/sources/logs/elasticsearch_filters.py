@@ -20,6 +20,7 @@ from interlock.tools.sources.logs.levels import (
     list_level_numbers,
     list_level_search_terms,
     list_level_words,
+    list_offset_levels,
 )
 
 _WORD_PATTERN = re.compile(r"(?:[A-Za-z0-9_]|(?<=[A-Za-z])[.':](?=[A-Za-z])|(?<=[0-9])[.',;](?=[0-9]))+")
@@ -181,7 +182,7 @@ def build_min_level_filter(
         numbers = list_level_numbers(field, min_level)
         if field_types.is_text(field):
             filters += [
-                {"terms": {name: [*case_variants, *numbers]}}
+                {"terms": {name: [*case_variants, *list_offset_levels(min_level), *numbers]}}
                 for name in field_types.list_field_and_keyword_subfield(field)
             ]
         elif set(field_types.types.get(field, ())) <= _INTEGER_TYPES:

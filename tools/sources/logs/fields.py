@@ -21,7 +21,7 @@ REASON_FIELDS = (
 )  # fmt: skip
 """Fields that give the reason for an error, in addition to the message."""
 _MAX_DEPTH = 8
-_GUESSED_LEVEL_FIELDS = frozenset({"detected_level", "severity", "priority", "status"})
+GUESSED_LEVEL_FIELDS = frozenset({"detected_level", "severity", "priority", "status"})
 """Level fields that a store or shipper fills with a guess or a default."""
 _STANDARD_FIELDS = frozenset(
     variant
@@ -108,7 +108,7 @@ def read_level_from_fields(
         return parse_level_field(name, fields.get(name, "")), True
     lowercase_fields = {name.lower(): value for name, value in fields.items()}
     candidates = (
-        (parse_level_field(name, lowercase_fields[name]), name not in _GUESSED_LEVEL_FIELDS)
+        (parse_level_field(name, lowercase_fields[name]), name not in GUESSED_LEVEL_FIELDS)
         for name in LEVEL_FIELDS
         if name in lowercase_fields
     )

@@ -61,7 +61,8 @@ class FlatRecordParser:
         if at is None or not isinstance(message, str):
             return None
         standard_values = [record[key] for key in layout.standard_keys]
-        example_key = (layout, *standard_values, *map(type, standard_values))  # 30 equals 30.0
+        has_message = bool(message.strip())
+        example_key = (layout, has_message, *standard_values, *map(type, standard_values))  # 30 equals 30.0
         if example_key not in self._examples:
             # Without a level of its own, a record gets that of its message.
             if not any(
@@ -75,6 +76,8 @@ class FlatRecordParser:
         example, parsed_keys = self._examples[example_key]
         for key in parsed_keys:
             del record[key]
+        if not has_message:
+            message = row.decode().rstrip("\r\n")
         line = object.__new__(LogLine)  # the constructor of a frozen class takes three times as long
         vars(line).update(vars(example), at=at, message=message, line_no=line_number, fields=record)
         return line

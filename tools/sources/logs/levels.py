@@ -33,6 +33,10 @@ _AMBIGUOUS_WORDS = frozenset({"ok", "note", "fail", "silly"})
 """Words that mean a level only in a field or in brackets. Upper case alone does not make them a level."""
 _TRUNCATED_WORDS = frozenset({"eror", "erro", "debu", "fata", "pani"})
 """Truncated level names that programs write. In a user's query they are typos."""
+LEVEL_OFFSET_REGEX = "[+-][0-9]+"
+"""Go's slog writes a level between two names as the lower name and an offset, such as `ERROR+4`."""
+_LEVEL_OFFSET_PATTERN = re.compile(f"{LEVEL_OFFSET_REGEX}$")
+_MAX_LISTED_OFFSET = 16
 _COMMON_WORDS = frozenset({*LEVELS, "warning", "fatal"})
 _LEVEL_BY_LETTER = {"V": "trace", "T": "trace", "D": "debug", "I": "info", "N": "notice", "W": "warn", "E": "error", "F": "critical", "C": "critical"}  # fmt: skip
 _LEVEL_BY_SYMBOL = {**_LEVEL_BY_LETTER, "LOG": "info", "*": "notice", "#": "warn"}
@@ -116,7 +120,13 @@ _LEVEL_GUESS_REGEX = r"""(?:^|(?:\b(?:no|0|without))?[\s(\["'])(?:warn|warning|e
 def normalise_level_name(word: str) -> str:
     """Return the standard level for a level word or a pino number, or '' if it is not a level."""
     lowercase = word.strip().lower()
-    return _LEVEL_BY_WORD.get(lowercase) or _PINO_NUMBERS.get(lowercase, "")
+    return _LEVEL_BY_WORD.get(lowercase) or _PINO_NUMBERS.get(lowercase) or _parse_offset_level(lowercase)
+
+
+def _parse_offset_level(lowercase: str) -> str:
+    offset = _LEVEL_OFFSET_PATTERN.search(lowercase) if lowercase else None
+    name = lowercase[: offset.start()] if offset else ""
+    return _LEVEL_BY_WORD[name] if name in _COMMON_WORDS else ""
 
 
 def parse_level_field(name: str, value: str) -> str:
@@ -137,7 +147,7 @@ def parse_level_field(name: str, value: str) -> str:
         or (
             ""
             if level_by_number is _LEVEL_BY_HTTP_STATUS
-            else _LEVEL_BY_LETTER.get(value.rstrip("12345"), "")
+            else _LEVEL_BY_LETTER.get(value.rstrip("12345")) or _parse_offset_level(lowercase)
         )
     )
 
@@ -162,6 +172,12 @@ def list_level_words(min_level: str) -> list[str]:
     return sorted(
         word for word, level in _LEVEL_BY_WORD.items() if level in _list_levels_at_or_above(min_level)
     )
+
+
+def list_offset_levels(min_level: str) -> list[str]:
+    """Return slog's usual names with an offset, for a store that compares whole values."""
+    names = [level.upper() for level in ("warn", "error") if level in _list_levels_at_or_above(min_level)]
+    return [f"{name}+{offset}" for name in names for offset in range(1, _MAX_LISTED_OFFSET + 1)]
 
 
 def list_level_letters(min_level: str) -> list[str]:

@@ -23,7 +23,12 @@ from interlock.core.redaction.control import strip_control_characters
 from interlock.core.redaction.markers import MARKER_TEXT_PATTERN
 from interlock.core.text.progress_bars import remove_progress_bars
 from interlock.tools.sources.logs.backend import LogLine
-from interlock.tools.sources.logs.fields import flatten_record, is_application_field, stringify_json_value
+from interlock.tools.sources.logs.fields import (
+    GUESSED_LEVEL_FIELDS,
+    flatten_record,
+    is_application_field,
+    stringify_json_value,
+)
 from interlock.tools.sources.logs.levels import (
     LEVEL_FIELDS,
     SYSLOG_LEVELS,
@@ -104,6 +109,7 @@ class ParsedLine:
     tags: tuple[str, ...] = ()
     fields: Mapping[str, JsonValue] = field(default_factory=dict)
     origin: Mapping[str, str] = field(default_factory=dict)
+    is_structured_record: bool = False
 
     def to_log_line(self, path: str, line_number: int, service: str = "", source: str = "") -> LogLine:
         """Convert this to the LogLine of a file. `service` is the service that the file belongs to."""
@@ -111,6 +117,7 @@ class ParsedLine:
         return LogLine(
             self.at, self.level, self.service or service, self.origin.get("pod") or self.host, self.message,
             self.tags + origin_tags, path, line_number, source, fields=self.fields,
+            is_structured_record=self.is_structured_record,
         )  # fmt: skip
 
 
@@ -151,14 +158,11 @@ def may_have_envelope(text: str) -> bool:
 
 
 def parse_json_log_line(line: str, path: str, line_number: int) -> LogLine | None:
-    """Parse one JSON Lines record. Return None if the line is not a JSON object with a message."""
+    """Parse one JSON Lines record. Return None if the line is not a JSON object with a field."""
     record = parse_json_object(line)
-    parsed_line = _parse_structured_record(line, record, UTC_DEFAULTS, 0) if record else None
-    return (
-        parsed_line.to_log_line(path, line_number)
-        if parsed_line and parsed_line.message is not line
-        else None
-    )
+    if not record:
+        return None
+    return _parse_structured_record(line, record, UTC_DEFAULTS, 0).to_log_line(path, line_number)
 
 
 def _parse_line_with_header(text: str, time_defaults: TimeDefaults, depth: int) -> ParsedLine | None:
@@ -228,7 +232,7 @@ def _quote_bare_markers(text: str) -> str:
 def _parse_structured_record(
     text: str, record: dict[str, JsonValue], time_defaults: TimeDefaults, depth: int
 ) -> ParsedLine:
-    """Parse a decoded JSON log record. If it has no message, the whole line becomes the message."""
+    """Parse a decoded JSON log record. If its message is missing or blank, the whole line becomes the message."""
     unflattened_fields = {
         key: value for key in _UNFLATTENED_KEYS if (value := record.pop(key, None)) is not None
     }
@@ -251,7 +255,9 @@ def _parse_structured_record(
             for origin_concept, name in origin_field_names.items()
             if name and name != origin_concept
         }
-    if "message" not in key_by_concept:
+    if "message" not in key_by_concept or not (is_envelope or parsed_line.message.strip()):
+        parsed_line.message = text
+        parsed_line.is_structured_record = True
         return parsed_line
     parsed_line.fields = fields
     if is_envelope:
@@ -307,6 +313,10 @@ def _extract_standard_fields(
             parsed_line.has_explicit_level = bool(parsed_line.level)
             if not parsed_line.level:
                 continue
+            # A shipper gives each row of a stack trace a level too: a guessed one, or syslog's single digit.
+            parsed_line.is_structured_record = (
+                key.lower() not in GUESSED_LEVEL_FIELDS and len(stringify_json_value(value)) > 1
+            )
         elif concept == "message":
             parsed_line.message = stringify_json_value(value)
         else:
@@ -325,6 +335,7 @@ def _merge_inner_line(outer: ParsedLine, inner: ParsedLine, *, is_envelope: bool
     if is_envelope:
         outer.text, outer.message, outer.service = inner.text, inner.message, outer.service or inner.service
         outer.fields = {**outer.fields, **inner.fields}
+        outer.is_structured_record = inner.is_structured_record
 
 
 def _parse_tags(raw_tags: JsonValue) -> tuple[str, ...]:

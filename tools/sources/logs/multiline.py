@@ -3,6 +3,7 @@
 A record begins with a line that states a time or a level. Below a line with a time, every other line continues the
 record. Where the program writes no times, only indented lines and those of a stack trace do. A crash never joins a
 record of a lower level or another stack trace, and a sentence that repeats the one above it is an event of its own.
+A program's JSON record continues nothing. Only a blank row that says nothing new is left out of its record's text.
 """
 
 from __future__ import annotations
@@ -16,15 +17,18 @@ from interlock.tools.sources.logs.backend import LogLine
 from interlock.tools.sources.logs.levels import detect_line_level, is_indented_trace_row, is_level_at_least
 from interlock.tools.sources.logs.match import list_line_namespaces, list_tag_values
 from interlock.tools.sources.logs.names import list_label_name_variants
+from interlock.tools.sources.logs.postgres_rows import DETAIL_LABEL_REGEX, is_detail_of_message, is_detail_row
 from interlock.tools.sources.logs.times import find_line_timestamp
 
 EXCEPTION_LINE_PATTERN = re.compile(
     r"(?:Caused by: |\[cause\]: )?(?:[\w$]+\.)*[A-Z][\w$]*(?:Exception|Error|Exit|Interrupt|Throwable|Warning)(?::|$)"
 )
 """Matches the row of a stack trace that names the exception, with no time or level before it."""
-TRACE_ROW_FILTER_REGEX = r'(?:^|"log":\s?")(?:-?\s|\\t|Caused\sby|goroutine\s|Stack\strace|#\d)'
+TRACE_ROW_FILTER_REGEX = (
+    rf'(?:^|"log":\s?")(?:-?\s|\\t|Caused\sby|goroutine\s|Stack\strace|#\d)|{DETAIL_LABEL_REGEX}'
+)
 """A regex that lets stack trace rows pass a store's level filter, and the list item that can name a secret in one."""
-TRACE_ROW_FRAGMENTS = ('"log":', "\\t", "Caused", "goroutine", "Stack", "#", "- ")
+TRACE_ROW_FRAGMENTS = ('"log":', "\\t", "Caused", "goroutine", "Stack", "#", "- ", ":  ")
 """A row that matches this regex begins with white space, or has one of these."""
 TRACEBACK_START = "Traceback (most recent call last)"
 _TRACE_ROW_PATTERN = re.compile(
@@ -60,7 +64,7 @@ class MultilineRecord:
         """Append the line if it continues this record, and return whether it was appended."""
         if not can_continue_record(line) or len(self._rows) >= _MAX_ROWS:
             return False
-        if self._is_worse_event(line) or not (self._continues_text(line) or self._continues_trace(line)):
+        if not self._accepts_row(line):
             return False
         if build_log_stream_key(line) != build_log_stream_key(self._first_line):
             return False
@@ -77,6 +81,28 @@ class MultilineRecord:
             return self._first_line
         message = "\n".join([self._first_line.message, *self._rows])
         return replace(self._first_line, level=self._level, message=message, trace_row_count=len(self._rows))
+
+    def _accepts_row(self, line: LogLine) -> bool:
+        if is_detail_row(line.message) and self._continues_postgres_message(line):
+            return True
+        if not (line.message.strip() or self._can_omit_blank_row(line)):
+            return False
+        if not _can_be_plain_row(line) or self._is_worse_event(line):
+            return False
+        return self._continues_text(line) or self._continues_trace(line)
+
+    def _continues_postgres_message(self, line: LogLine) -> bool:
+        first_line = self._first_line
+        if line.at and first_line.at and abs(line.at - first_line.at) > _MAX_ROW_GAP:
+            return False
+        return bool(self._level) and is_detail_of_message(line.message, first_line.message)
+
+    def _can_omit_blank_row(self, line: LogLine) -> bool:
+        """A shipper that parses JSON leaves a record without a message blank, and puts the rest into fields."""
+        if _is_problem(line.level) and not is_level_at_least(self._level, line.level):
+            return False
+        first_line = self._first_line
+        return not line.fields or (line.fields == first_line.fields and bool(first_line.message.strip()))
 
     def _is_worse_event(self, line: LogLine) -> bool:
         """A warning can quote an exception. A traceback or a panic below it may be the program's end."""
@@ -121,9 +147,13 @@ class MultilineRecord:
 
 def can_continue_record(line: LogLine) -> bool:
     """Return False for a line that begins a record, whatever stands above it."""
-    text = line.message
-    if text.startswith('{"'):
+    if line.is_structured_record or line.message.startswith('{"'):
         return False
+    return is_detail_row(line.message) or _can_be_plain_row(line)
+
+
+def _can_be_plain_row(line: LogLine) -> bool:
+    text = line.message
     if _can_be_in_trace(text):
         return True
     if line.fields:
@@ -190,6 +220,8 @@ def group_record_rows(
 
 def _begins_record(text: str, earlier_text: str) -> bool:
     """Return True only where that is certain without parsing."""
+    if is_detail_row(text):
+        return False
     if _RECORD_START_PATTERN.match(text):
         return True
     return not (_can_be_in_trace(text) or _TIME_PART_PATTERN.search(earlier_text))

@@ -12,10 +12,11 @@ from itertools import islice
 
 from interlock.core.text.linear_regex import compile_linear
 from interlock.tools.sources.logs.backend import LogLine
-from interlock.tools.sources.logs.fields import stringify_json_value
-from interlock.tools.sources.logs.lines import parse_log_line
+from interlock.tools.sources.logs.fields import flatten_record_to_strings, stringify_json_value
+from interlock.tools.sources.logs.lines import parse_json_object, parse_log_line
 from interlock.tools.sources.logs.match import list_line_namespaces, list_tag_values
 from interlock.tools.sources.logs.patterns.origins import count_lines_by_origin
+from interlock.tools.sources.logs.status_fields import read_http_status
 from interlock.tools.tool import Context
 
 LOGFMT_PAIR_PATTERN = compile_linear(r'(?:^|\s)([A-Za-z_][\w.-]{0,60})=("[^"]*"|\S*)')
@@ -25,14 +26,8 @@ HTTP_REQUEST_PATTERN = compile_linear(
     r'\b(GET|POST|PUT|PATCH|DELETE|HEAD|OPTIONS) (/[^\s"?]*)[^\s"]*(?: HTTP/[\d.]+)?"? (?:-> )?([1-5]\d\d)\b'
 )
 _BOILERPLATE_PATTERN = compile_linear(r"(?:^|\s)(?:ts|time|timestamp|level|trace_?id|span_?id)=\S+")
-STATUS_FIELDS = (
-    "status",
-    "status_code",
-    "statusCode",
-    "http.status_code",
-    "http.response.status_code",
-    "code",
-)
+_OUTCOME_FIELDS = ("status", "status_code", "statusCode", "code")
+"""Without an HTTP status, one of these can hold another outcome, such as `failed` or a gRPC code."""
 
 
 @dataclass(frozen=True)
@@ -65,7 +60,8 @@ class LogRecord:
             case "minute":
                 return f"{line.at:%Y-%m-%dT%H:%M}Z" if line.at else ""
             case "status":
-                return next((self.fields[key] for key in STATUS_FIELDS if key in self.fields), "")
+                outcomes = (self.fields[key] for key in _OUTCOME_FIELDS if key in self.fields)
+                return str(read_http_status(self.fields) or next(outcomes, ""))
         return self.fields.get(name) or next(iter(list_tag_values(line, (name,))), "")
 
 
@@ -107,6 +103,9 @@ def parse_log_record(redacted_line: LogLine) -> LogRecord:
     if " /" in parsed_line.message and (request := HTTP_REQUEST_PATTERN.search(parsed_line.message)):
         fields = {"method": request[1], "path": request[2], "status": request[3], **fields}
     fields.update((name, stringify_json_value(value)) for name, value in parsed_line.fields.items())
+    # A JSON line without a message is its own message.
+    if parsed_line.message.startswith("{") and (record := parse_json_object(parsed_line.message)):
+        fields = flatten_record_to_strings(record) | fields
     return LogRecord(redacted_line, text, parsed_line.message, fields)
 
 

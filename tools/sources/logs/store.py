@@ -203,6 +203,7 @@ def convert_record_to_log_line(source: str, record: StoreRecord) -> LogLine:
         line_no=_derive_stable_line_number(record),
         source=source,
         native_id=record.native_id,
+        is_structured_record=parsed_line.is_structured_record,
     )
 
 

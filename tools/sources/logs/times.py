@@ -48,10 +48,14 @@ _ZONE_OFFSET_HOURS = {
 
 If this machine's zone uses the same abbreviation, such as CST in China, it means that zone.
 """
+_OFFSET_REGEX = (
+    r"(?<=GMT|UTC)[+-][01]?\d(?::?[0-5]\d)?(?![.:]\d)"  # only after these names is one digit an offset
+    r"|[+-](?:[01]\d:?[0-5]\d|[01]\d(?![\w.:]))"
+)
 _TIME_OF_DAY_REGEX = (
     r"(?P<hour>\d\d?):(?P<minute>\d\d):(?P<second>\d\d)(?:[.,](?P<part>\d{1,9})|:(?P<milli>\d{3})\b)?"
     r"(?:[ \u202f]?(?P<half>[AP]M)\b)?"
-    rf"(?: ?(?:GMT|UTC)?(?P<offset>[+-](?:[01]\d:?[0-5]\d|[01]\d(?![\w.:])))(?!\d)(?: UTC\b)?| ?(?P<zone>{'|'.join(_ZONE_OFFSET_HOURS)})\b)?"
+    rf"(?: ?(?:GMT|UTC)?(?P<offset>{_OFFSET_REGEX})(?!\d)(?: UTC\b)?| ?(?P<zone>{'|'.join(_ZONE_OFFSET_HOURS)})\b)?"
 )
 _ISO_TIMESTAMP_PATTERN = re.compile(
     rf"\[?(?P<year>\d{{4}})-(?P<month>\d\d)-(?P<day>\d\d)[T ]{_TIME_OF_DAY_REGEX}(?:\]|(?=\s|$))"
@@ -268,7 +272,8 @@ def _expand_two_digit_year(digits: str) -> int:
 def _resolve_time_zone(offset: str | None, zone_name: str | None, *, is_local: bool) -> tzinfo | None:
     """Return the time zone for an offset or an abbreviation. None means this machine's zone."""
     if offset:
-        minutes = int(offset[1:3]) * 60 + int(offset[3:].lstrip(":") or 0)
+        digits = offset[1:].replace(":", "")
+        minutes = int(digits[:-2]) * 60 + int(digits[-2:]) if len(digits) > 2 else int(digits) * 60
         return timezone(timedelta(minutes=-minutes if offset[0] == "-" else minutes))
     if zone_name and not _ZONE_OFFSET_HOURS[zone_name]:
         return UTC

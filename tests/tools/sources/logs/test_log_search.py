@@ -232,8 +232,7 @@ names = st.sampled_from(
 @given(st.dictionaries(names, nested))
 def test_whatever_json_a_line_holds_it_is_a_record_or_none(document: dict[str, Any]) -> None:
     line = parse_json_log_line(json.dumps(document), "f", 1)
-    has_message = any(document.get(key) is not None for key in ("message", "msg"))
-    assert (line is not None) == has_message
+    assert (line is not None) == bool(document)
     if line:
         assert isinstance(line.message, str)
         assert all(isinstance(tag, str) for tag in line.tags)

@@ -15,7 +15,8 @@ from interlock.tools.sources.logs.counts import parse_duration_ms
 from interlock.tools.sources.logs.fields import flatten_record
 from interlock.tools.sources.logs.lines import parse_json_object, parse_log_line
 from interlock.tools.sources.logs.multiline import cut_record_head
-from interlock.tools.sources.logs.records import LOGFMT_PAIR_PATTERN, STATUS_FIELDS, parse_logfmt_pairs
+from interlock.tools.sources.logs.records import LOGFMT_PAIR_PATTERN, parse_logfmt_pairs
+from interlock.tools.sources.logs.status_fields import read_http_status
 
 LOG_TYPES = {
     TIME_COLUMN: TIME,
@@ -35,7 +36,6 @@ _DURATION_PATTERN = re.compile(
 )
 """Go writes a long duration as `1m30s`."""
 _MILLISECONDS = {"ms": 1, "s": 1000, "seconds": 1000, "µs": 0.001, "us": 0.001, "ns": 1e-6}
-_STATUS_CODES: dict[object, int] = {key: code for code in range(100, 600) for key in (code, str(code))}
 _MAX_DURATION = 10**9
 Fields = Mapping[str, JsonValue]
 
@@ -63,12 +63,12 @@ def iter_log_rows(
             fields = {**_parse_fields(head), **known_fields} if known_fields else _parse_fields(head)
             cells["fields"] = fields
         if needs_typed_fields:
-            status_name, duration_name, unit = _find_typed_fields(tuple(fields))
-            status = fields.get(status_name)
-            cells["status"] = _STATUS_CODES.get(status) if isinstance(status, (int, str)) else None
-            if needs_duration and duration_name:
+            cells["status"] = read_http_status(fields)
+        if needs_duration:
+            duration_name, unit = _find_duration_field(tuple(fields))
+            if duration_name:
                 cells["duration_ms"] = _convert_duration(fields[duration_name], unit)
-            elif needs_duration:
+            else:
                 cells["duration_ms"] = _find_request_duration(head) if cells["status"] else None
         yield [*map(cells.get, columns)]
 
@@ -109,11 +109,10 @@ def _parse_fields(text: str) -> Fields:
 
 
 @lru_cache(maxsize=256)
-def _find_typed_fields(names: tuple[str, ...]) -> tuple[str, str, str]:
-    """Return the names of the status and of the duration, and the unit that the second name states."""
-    status_name = next((name for name in STATUS_FIELDS if name in names), "")
+def _find_duration_field(names: tuple[str, ...]) -> tuple[str, str]:
+    """Return the name of the duration, and the unit that this name states."""
     duration = next(filter(None, map(_DURATION_NAME_PATTERN.fullmatch, names)), None)
-    return (status_name, duration[0], duration[1].lower()) if duration else (status_name, "", "")
+    return (duration[0], duration[1].lower()) if duration else ("", "")
 
 
 def _convert_duration(value: JsonValue, unit: str) -> float | None:

@@ -27,7 +27,11 @@ from interlock.core.http.service_reader import ServiceRefused
 from interlock.core.text.linear_regex import compile_linear, compile_user_pattern
 from interlock.tools.sources.logs.backend import LogLine, LogPage, LogQuery, UnparsedLine
 from interlock.tools.sources.logs.connection import create_log_store_client
-from interlock.tools.sources.logs.levels import build_level_prefilter_regex, list_level_words
+from interlock.tools.sources.logs.levels import (
+    LEVEL_OFFSET_REGEX,
+    build_level_prefilter_regex,
+    list_level_words,
+)
 from interlock.tools.sources.logs.logql import restrict_logql_query
 from interlock.tools.sources.logs.loki_envelopes import (
     has_envelopes,
@@ -453,7 +457,7 @@ def _build_level_filters(level: str, configured_label: str) -> list[str]:
     if not (level and build_level_prefilter_regex(level)):
         return [""]
     marker_pattern = quote_go_string(f"(?i){build_level_prefilter_regex(level)}|{TRACE_ROW_FILTER_REGEX}")
-    level_pattern = quote_go_string(f"(?i)({'|'.join(list_level_words(level))})")
+    level_pattern = quote_go_string(f"(?i)({'|'.join(list_level_words(level))})({LEVEL_OFFSET_REGEX})?")
     return [
         f" |~ {marker_pattern}",
         f" !~ {marker_pattern} | "

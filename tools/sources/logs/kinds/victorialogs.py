@@ -26,6 +26,7 @@ from interlock.tools.sources.logs.connection import create_log_store_client
 from interlock.tools.sources.logs.fields import REASON_FIELDS, flatten_record_to_strings, is_application_field
 from interlock.tools.sources.logs.levels import (
     LEVEL_FIELDS,
+    LEVEL_OFFSET_REGEX,
     build_level_prefilter_regex,
     list_level_fragments,
     list_level_numbers,
@@ -210,7 +211,7 @@ class VictoriaStore:
             for name in level_fields
         }
         field_filters = [
-            f"{quote_go_string(name)}:~{quote_go_string(f'(?i)^({pattern})$')}"
+            f"{quote_go_string(name)}:~{quote_go_string(f'(?i)^({pattern})({LEVEL_OFFSET_REGEX})?$')}"
             for name, pattern in patterns_by_field.items()
         ]
         # The server compares a short list of literals without its regex engine, which is many times slower.
