@@ -12,6 +12,8 @@ from pydantic import Field
 
 from interlock.core.clock import format_time
 from interlock.core.evidence.model import QueryLocator
+from interlock.core.text.wording import format_name_list
+from interlock.tools.sources.metrics.coverage import measure_coverage
 from interlock.tools.sources.metrics.measurers import resolve_measurer
 from interlock.tools.sources.metrics.query import MAX_RANGE_MINUTES, SourceArgs, resolve_end_time
 from interlock.tools.sources.metrics.questions.answer_sentence import format_answer_sentence
@@ -92,7 +94,7 @@ class MetricsMeasure(TypedTool[MeasureArgs, MeasurementReport]):
                     end=measurement.window.end,
                 ),
             ),
-            limits=measurement.limits,
+            limits=(*measurement.limits, *_describe_silent_series(measurement)),
             summary=f"{len(measurement.series)} series",
             says_none_found=not measurement.series,
         )
@@ -123,6 +125,18 @@ def _describe_measurement(
         yield f"That is {comparison}"
     if change := detect_sustained_change(highest_series.points):
         yield f"It has been {change[0]} than before since {format_time(change[1])}"
+
+
+def _describe_silent_series(measurement: Measurement) -> Iterator[str]:
+    window = measurement.window
+    descriptions = []
+    for series in measurement.silent_series:
+        reason = f"only {' and '.join(series.non_finite_values)}"
+        if series.points:
+            reason = f"until {measure_coverage(series, window.start, window.end, window.step).ends_at}"
+        descriptions.append(f"{_format_series_subject(series, measurement)} ({reason})")
+    if descriptions:
+        yield f"left out, because they have no current value: {format_name_list(descriptions)}"
 
 
 def _format_series_subject(series: Series, measurement: Measurement) -> str:

@@ -21,7 +21,7 @@ from interlock.core.formats.json_view import JsonView, parse_json_view, view_jso
 from interlock.core.http.response_shape import build_shape_error, require_response_field
 from interlock.core.http.service_reader import ServiceReader, ServiceRefused
 from interlock.core.text.wording import truncate_words_with_ellipsis
-from interlock.tools.sources.metrics.series import Answer, parse_query_series
+from interlock.tools.sources.metrics.series import Answer, parse_query_answer
 from interlock.tools.sources.metrics.settings import MetricSourceSettings
 
 MAX_POINTS_PER_SERIES = 11_000
@@ -170,7 +170,7 @@ class PrometheusApi:
         data, limits = self._send_api_request(
             self._query_method, path, {**form, "timeout": f"{self._timeout_seconds:g}s"}
         )
-        return Answer(parse_query_series(view_json(data)), limits)
+        return parse_query_answer(view_json(data), limits)
 
     def _send_api_request(
         self, method: str, path: str, form: Mapping[str, str]

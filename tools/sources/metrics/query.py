@@ -26,6 +26,10 @@ from interlock.tools.typed_tool import TypedResult, TypedTool
 
 MAX_RANGE_MINUTES = 60 * 24 * 400
 _MAX_EXPLAINED_SELECTORS = 3
+_HISTOGRAM_NOTE = (
+    "the value of a native histogram is its count of observations, not a duration or size; "
+    "put histogram_quantile(0.95, ...) or histogram_sum(...) around the query for those"
+)
 
 
 class SourceArgs(Args):
@@ -77,6 +81,8 @@ class MetricsQuery(TypedTool[QueryArgs, MetricReport]):
         )
         if not query.selectors:
             limits += ("the query reads no metric, so its values prove nothing",)
+        if any(series.is_histogram for series in answer.series):
+            limits += (_HISTOGRAM_NOTE,)
         if not any(value for series in answer.series for _, value in series.points):
             limits += tuple(_describe_unknown_names(query, source, window))
         scoped_query = source.add_access_matchers(query)
@@ -84,12 +90,17 @@ class MetricsQuery(TypedTool[QueryArgs, MetricReport]):
             kind="report",
             subject="",
             data=build_series_report(
-                answer.series, "", title=scoped_query, query=scoped_query, source=source.name, window=window
+                answer.all_series,
+                "",
+                title=scoped_query,
+                query=scoped_query,
+                source=source.name,
+                window=window,
             ),
             locators=(QueryLocator(system=source.system, query=scoped_query, start=window.start, end=end),),
             limits=(*answer.limits, *limits),
-            summary=f"{len(answer.series)} series",
-            says_none_found=not answer.series,
+            summary=f"{len(answer.all_series)} series",
+            says_none_found=not answer.all_series,
             echoes=tuple(iter_query_echoes(query, answer.series)) if answer.series else (scoped_query,),
         )
 

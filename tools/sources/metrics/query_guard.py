@@ -113,7 +113,7 @@ class QueryGuard:
     def _require_visible_labels(self, listing_query: str, time: datetime) -> None:
         with self._require_complete_answer():
             answer = self._api.query_instant(listing_query, time)
-        self._require_visible_values([dict(series.labels) for series in answer.series])
+        self._require_visible_values([dict(series.labels) for series in answer.all_series])
 
     def _require_visible_values(self, label_sets: Sequence[dict[str, JsonValue]]) -> None:
         document = JsonView({"sets": self._redactor.clean_value([*label_sets])[0]})

@@ -10,6 +10,7 @@ from __future__ import annotations
 
 import json
 from collections.abc import Callable, Collection, Mapping, Sequence
+from dataclasses import replace
 
 from pydantic import JsonValue
 
@@ -73,10 +74,12 @@ def redact_series(
     label_parts = zip(redact_labels(is_chosen=False), redact_labels(is_chosen=True), strict=True)
     for series, (stored_part, chosen_part) in zip(all_series, label_parts, strict=True):
         labels = stored_part.get_string_map() | chosen_part.get_string_map()
-        entries.append((Series(labels, series.points), series))
+        entries.append((replace(series, labels=labels), series))
     if all(redacted_series.labels == series.labels for redacted_series, series in entries):
         return tuple(all_series)
-    entries.sort(key=lambda entry: (_format_sort_key(entry[0].labels), entry[0].points))
+    entries.sort(
+        key=lambda entry: (_format_sort_key(entry[0].labels), entry[0].points, entry[0].non_finite_values)
+    )
     return tuple(series if redaction.serves_fixed_checks else redacted for redacted, series in entries)
 
 

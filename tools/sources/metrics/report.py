@@ -12,11 +12,14 @@ from datetime import UTC, datetime
 from pydantic import Field
 
 from interlock.core.clock import format_time
+from interlock.core.text.wording import format_name_list
+from interlock.tools.sources.metrics.coverage import SeriesCoverage, measure_coverage
 from interlock.tools.sources.metrics.series import Point, Series
 from interlock.tools.sources.metrics.units import Unit, format_metric_value
 from interlock.tools.typed_tool import ToolData
 
 MAX_SERIES_LINES, MAX_SERIES_WITH_HISTORY = 100, 5
+_MAX_VALUELESS_NAMES = 10
 _LOOKBACK_SECONDS = {
     "15 minutes": 900,
     "1 hour": 3600,
@@ -47,10 +50,14 @@ class SeriesRow(ToolData):
     highest_at: str = ""
     earlier: dict[str, str] = Field(default_factory=dict)
     points: tuple[Point, ...] = ()
+    coverage: SeriesCoverage = Field(default_factory=SeriesCoverage)
 
 
 class MetricReport(ToolData):
-    """The data of `metrics_query`. `step` is 0 for an instant query."""
+    """The data of `metrics_query`. `step` is 0 for an instant query.
+
+    `valueless_series` names the series without a finite sample, by what they have instead, such as `NaN`.
+    """
 
     title: str = ""
     unit: Unit = ""
@@ -60,6 +67,7 @@ class MetricReport(ToolData):
     end: str = ""
     step: int = 0
     series: list[SeriesRow] = Field(default_factory=list)
+    valueless_series: dict[str, list[str]] = Field(default_factory=dict)
 
 
 class MeasurementReport(MetricReport):
@@ -85,7 +93,13 @@ def build_series_report(
 
     `unlabelled_name` names a series without labels.
     """
-    ranked = sorted(series, key=lambda time_series: -time_series.latest_value)
+    measured_series = [time_series for time_series in series if time_series.points]
+    ranked = sorted(measured_series, key=lambda time_series: -time_series.latest_value)
+    valueless_series: dict[str, list[str]] = {}
+    for time_series in series:
+        if not time_series.points:
+            sample_text = " and ".join(time_series.non_finite_values)
+            valueless_series.setdefault(sample_text, []).append(time_series.name)
     return MetricReport(
         title=title,
         unit=unit,
@@ -95,6 +109,7 @@ def build_series_report(
         end=format_time(window.end),
         step=window.step,
         series=[_build_series_row(time_series, unit, unlabelled_name, window) for time_series in ranked],
+        valueless_series=valueless_series,
     )
 
 
@@ -109,6 +124,7 @@ def _build_series_row(series: Series, unit: Unit, unlabelled_name: str, window: 
         highest_at=format_time(datetime.fromtimestamp(highest_point[0], UTC)),
         earlier=_sample_earlier_values(series, unit, window),
         points=series.points,
+        coverage=measure_coverage(series, window.start, window.end, window.step),
     )
 
 
@@ -133,11 +149,12 @@ def render_series_lines(report: MetricReport) -> list[str]:
     At most `MAX_SERIES_LINES` series are listed, and `MAX_SERIES_WITH_HISTORY` with their earlier values.
     """
     rows = report.series
-    lines = [_format_series_line(row) for row in rows[:MAX_SERIES_LINES]] or [
-        "no series: nothing matches the query at that time"
-    ]
+    lines = [_format_series_line(row) for row in rows[:MAX_SERIES_LINES]]
     if len(rows) > MAX_SERIES_LINES:
         lines.append(f"{len(rows) - MAX_SERIES_LINES} more series")
+    lines += describe_valueless_series(report)
+    if not lines:
+        lines.append("no series: nothing matches the query at that time")
     lines += [
         f"{row.name}, before the end: "
         + ", ".join(f"{lookback} earlier {value}" for lookback, value in earlier.items())
@@ -154,7 +171,16 @@ def render_series_lines(report: MetricReport) -> list[str]:
     ]
 
 
+def describe_valueless_series(report: MetricReport) -> list[str]:
+    return [
+        f"{len(names)} series with only {sample_text}, which is no finite number: "
+        + format_name_list(names, _MAX_VALUELESS_NAMES)
+        for sample_text, names in report.valueless_series.items()
+    ]
+
+
 def _format_series_line(row: SeriesRow) -> str:
     is_single_point = len(row.points) < 2
     range_text = f", lowest {row.lowest}, highest {row.highest} at {row.highest_at}"
-    return f"{row.name}: {row.last}{'' if is_single_point else range_text}"
+    values_text = f"{row.name}: {row.last}{'' if is_single_point else range_text}"
+    return "; ".join([values_text, *row.coverage.list_remarks()])

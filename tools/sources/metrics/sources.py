@@ -214,10 +214,10 @@ class MetricSource:
             self._guard.require_safe_query(self._add_owner_matchers(parsed_query), start, end, step)
             chosen_labels = {label.strip('"') for label in find_function_labels(parsed_query)}
         answer = send_query(scoped_query)
-        if answer.series:
+        if answer.all_series:
             report_source_reads([SourceRead(self.system, detail=scoped_query)])
-        series = redact_series(answer.series, chosen_labels, self._redaction)
-        return self._truncate_to_max_series(replace(answer, series=series))
+        series = redact_series(answer.all_series, chosen_labels, self._redaction)
+        return self._truncate_to_max_series(Answer.from_series(series, answer.limits))
 
     def _add_owner_matchers(self, query: PromQuery) -> PromQuery:
         """Return the query for the guard, which leaves out some matchers and must still read no hidden series."""
@@ -290,7 +290,7 @@ class MetricSource:
             return answer
         ranked = sorted(answer.series, key=lambda series: -series.latest_value)[: self._max_series]
         note = f"{omitted_count} of {len(answer.series)} series left out, those with the lowest values; ask with topk() or sum by ()"
-        return Answer(tuple(ranked), (*answer.limits, note))
+        return replace(answer, series=tuple(ranked), limits=(*answer.limits, note))
 
 
 class MetricSources(MetricServices[MetricSourceSettings]):

@@ -33,7 +33,7 @@ from interlock.tools.analysis.sql.tables.table import (
 from interlock.tools.sources.metrics.access import omits_namespaces
 from interlock.tools.sources.metrics.measurers import RecordedMetrics
 from interlock.tools.sources.metrics.questions.catalogue import QUESTIONS
-from interlock.tools.sources.metrics.report import MetricReport
+from interlock.tools.sources.metrics.report import MetricReport, describe_valueless_series
 from interlock.tools.tool import Context
 
 _RESULT_TYPES = {"number": REAL, "time": TIME, "boolean": FLAG, "text": TEXT}
@@ -114,7 +114,8 @@ def _open_sql_result(title: str, result: SqlResult) -> Table:
 def _open_series(title: str, evidence: Evidence) -> Table:
     report = evidence.parse_data(MetricReport)
     if not report.series:
-        raise BadInput("the metric query gives no series", hint="metrics_find lists names and labels")
+        reason = "; ".join(describe_valueless_series(report)) or "no series"
+        raise BadInput(f"the metric query gives {reason}", hint="metrics_find lists names and labels")
     records = [
         {TIME_COLUMN: datetime.fromtimestamp(seconds, UTC), "labels": series.labels, "value": value}
         for series in report.series
@@ -129,6 +130,9 @@ def _open_series(title: str, evidence: Evidence) -> Table:
     scope = f"{len(report.series)} series, {window}{f', unit {report.unit}' if report.unit else ''}"
     start = datetime.fromisoformat(report.start) - timedelta(seconds=report.step)
     notes = [("value", _SAMPLING_NOTE.format(report.step))] if report.step > _USUAL_SCRAPE_SECONDS else []
+    notes += [("value", f"Left out: {line}.") for line in describe_valueless_series(report)]
+    if broken_count := sum(bool(series.coverage.list_remarks()) for series in report.series):
+        notes.append(("value", f"{broken_count} series start late, end early or have gaps."))
     if _has_counter_reset(report):
         notes.append(("value", _RESET_NOTE))
     if omits_namespaces(report.query):

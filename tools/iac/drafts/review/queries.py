@@ -117,9 +117,9 @@ class _QueryTrial:
                 ChangeFinding(rule="invalid", level="stop", subject=query.subject, text=reason)
             )
             return
-        outcome = f"{query.subject} returns {len(answer.series)} series now in {store}"
+        outcome = f"{query.subject} returns {len(answer.all_series)} series now in {store}"
         self.runs.append("; ".join([outcome, *answer.limits]))
-        if not answer.series:
+        if not answer.all_series:
             self._check_selectors(query.subject, text, store)
 
     def _check_selectors(self, subject: str, text: str, store: str) -> None:

@@ -9,7 +9,6 @@ from __future__ import annotations
 import math
 import re
 from dataclasses import dataclass
-from datetime import UTC, datetime
 
 from interlock.core.clock import format_time
 from interlock.core.errors import BadInput, InterlockError, NotServed, PolicyDenied
@@ -26,7 +25,7 @@ from interlock.tools.sources.logs.access import LOG_SOURCE_PREFIX
 from interlock.tools.sources.logs.logql import restrict_logql_query
 from interlock.tools.sources.metrics.prometheus import choose_query_step
 from interlock.tools.sources.metrics.promql.query import parse_promql
-from interlock.tools.sources.metrics.report import MetricReport, SeriesRow
+from interlock.tools.sources.metrics.report import MetricReport, SeriesRow, describe_valueless_series
 from interlock.tools.sources.metrics.sources import MetricSources
 from interlock.tools.sources.metrics.units import Unit, format_metric_value
 from interlock.tools.tool import Context
@@ -150,6 +149,7 @@ def _query_metrics(query: PanelQuery, max_lines: int, context: Context) -> Panel
     if len(rows) > max_lines:
         notes.append(f"{len(rows) - max_lines} more series with lower peaks; metrics_query shows them")
     lines = [_summarize_series(row, query) for row in rows[:max_lines]]
+    lines += describe_valueless_series(report)
     return PanelQueryResult(
         panel_id=query.panel.id,
         title=query.title,
@@ -200,7 +200,4 @@ def _summarize_series(row: SeriesRow, query: PanelQuery) -> str:
     }
     summary = ", ".join(f"{label} {format_metric_value(value, unit)}" for label, value in figures.items())
     summary += f" at {row.highest_at}"
-    last_time = datetime.fromtimestamp(row.points[-1][0], UTC)
-    if (query.time_range.end - last_time).total_seconds() > 2 * query.step:
-        summary += f"; no value after {format_time(last_time)}"
-    return f"{name or row.name}: {summary}"
+    return "; ".join([f"{name or row.name}: {summary}", *row.coverage.list_remarks()])

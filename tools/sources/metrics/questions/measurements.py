@@ -33,7 +33,7 @@ class Measurement:
     """The answer to a metric question.
 
     `series` is ordered by newest value, highest first. `yesterday` and `last_week` are the highest values a
-    day and a week earlier.
+    day and a week earlier. `silent_series` have no current value.
     """
 
     measure: Measure
@@ -44,6 +44,7 @@ class Measurement:
     yesterday: float | None
     last_week: float | None
     limits: tuple[str, ...]
+    silent_series: tuple[Series, ...] = ()
 
 
 @dataclass(frozen=True)
@@ -152,19 +153,29 @@ def fetch_measurement(
                 _find_highest_latest_value(source.query_instant(query, end - lookback).series)
                 for lookback in (_DAY, _WEEK)
             ]
+            ended_series = [series for series in answer.series if series.points[-1][0] < freshness_cutoff]
+            other_measures = [other for other, _ in available_measures if other.exporter != measure.exporter]
             return Measurement(
-                measure,
-                label_scheme,
-                query,
-                window,
-                fresh_series,
-                earlier_values[0],
-                earlier_values[1],
-                answer.limits,
+                measure=measure,
+                label_scheme=label_scheme,
+                query=query,
+                window=window,
+                series=fresh_series,
+                yesterday=earlier_values[0],
+                last_week=earlier_values[1],
+                limits=(*answer.limits, *_describe_unread_exporters(subject, other_measures)),
+                silent_series=(*ended_series, *answer.valueless_series),
             )
     raise _build_not_measured_error(
         source, question, subject, end, [measure for measure, _ in available_measures]
     )
+
+
+def _describe_unread_exporters(subject: Subject, measures: Sequence[Measure]) -> Iterator[str]:
+    """An overview reads one exporter, so it lacks the workloads that only another one measures."""
+    if measures and not subject.name:
+        exporters = format_name_list(list(dict.fromkeys(measure.exporter for measure in measures)))
+        yield f"workloads that only {exporters} measures are not in this list; ask for one by its name"
 
 
 def _find_highest_latest_value(series: Sequence[Series]) -> float | None:
@@ -182,7 +193,7 @@ def _iter_available_measures(
         (measure, label_scheme) for measure in question.measures for label_scheme in measure.label_schemes
     ]
     probe_queries = [
-        f'label_replace(count({measure.required_metrics[0]}{{{_join_label_matchers(subject.build_label_matchers(label_scheme))}}}), "n", "{index}", "", "")'
+        f'label_replace(count({measure.required_metrics[0]}{{{measure.probe_matcher}{_join_label_matchers(subject.build_label_matchers(label_scheme))}}}), "n", "{index}", "", "")'
         for index, (measure, label_scheme) in enumerate(choices)
     ]
     probe_series = _query_union(source, probe_queries, end)

@@ -52,6 +52,7 @@ class Measure:
     In `query`, `$of` stands for the subject's matchers, `$by` for the labels to group by, and `$over` for the
     window of a rate. The query cannot run without `required_metrics`. The first of those metrics has the
     labels of `label_schemes`. If set, `unit` and `sentence_template` replace those of the question.
+    The measure is tried only if the first metric has a series that satisfies `probe_matcher`, which ends in a comma.
     """
 
     exporter: str
@@ -60,6 +61,7 @@ class Measure:
     label_schemes: tuple[LabelScheme, ...] = KUBERNETES_SCHEMES
     unit: Unit | None = None
     sentence_template: str = ""
+    probe_matcher: str = ""
 
 
 @dataclass(frozen=True)

@@ -8,6 +8,7 @@ Linkerd, ingress-nginx, Traefik, Envoy Gateway, Knative and go-grpc-prometheus.
 
 from __future__ import annotations
 
+from collections.abc import Callable, Iterator
 from dataclasses import dataclass
 
 from interlock.tools.sources.metrics.questions.model import (
@@ -41,6 +42,10 @@ _TRAEFIK_SCHEMES = tuple(
 )
 _ENVOY_SCHEMES = (LabelScheme("", "envoy_cluster_name", joined="httproute/{namespace}/{name}/rule/.+"),)
 _SERVER_ERROR_MATCHERS = ('code=~"5.."', 'status=~"5.."', 'status_code=~"5.."')
+_NO_SUMMARY_MATCHER = 'quantile="",'
+"""A summary's quantiles have the same name as a native histogram."""
+_RateFormatter = Callable[[str], str]
+"""Gives the PromQL for the rate of the requests that satisfy a matcher, which is empty or ends in a comma."""
 
 
 @dataclass(frozen=True)
@@ -60,33 +65,49 @@ class _RequestMetrics:
     deduplication_matcher: str = ""
     """A matcher, with a trailing comma, that prevents a request from being counted twice."""
 
-    def build_error_rate_measure(self) -> Measure:
-        """Build the measure for the share of requests that fail.
+    def iter_count_measures(self, build_query: Callable[[_RateFormatter], str]) -> Iterator[Measure]:
+        """Yield the measures of a query over the rates of requests. A native histogram has no separate counter."""
 
-        No failures gives 0 %, and no requests gives no answer.
-        """
-        failed_rate = " or ".join(
-            f"rate({self.counter}{{{matcher},{self.deduplication_matcher}$of}}[$over])"
-            for matcher in self.failure_matchers
-        )
-        total_rate = f"sum by ($by) (rate({self.counter}{{{self.deduplication_matcher}$of}}[$over]))"
-        query = f"(sum by ($by) ({failed_rate}) or {total_rate} * 0) / ({total_rate} > 0)"
-        return Measure(self.exporter, (self.counter,), query, self.label_schemes)
+        def format_classic_rate(matcher: str) -> str:
+            return self._format_rate(self.counter, matcher)
 
-    def build_traffic_measure(self) -> Measure:
-        """Build the measure for requests per second."""
-        return Measure(
-            self.exporter,
-            (self.counter,),
-            f"sum by ($by) (rate({self.counter}{{{self.deduplication_matcher}$of}}[$over]))",
-            self.label_schemes,
-        )
+        def format_any_rate(matcher: str) -> str:
+            native_rate = self._format_rate(self.histogram, matcher)
+            return f"histogram_count({native_rate}) or {format_classic_rate(matcher)}"
 
-    def build_latency_measure(self, quantile: str) -> Measure:
-        """Build the measure for the time within which the given quantile of requests was answered."""
+        if self.counter == f"{self.histogram}_count":
+            yield self._build_native_measure(build_query(format_any_rate))
+        yield Measure(self.exporter, (self.counter,), build_query(format_classic_rate), self.label_schemes)
+
+    def build_error_rate_query(self, format_rate: _RateFormatter) -> str:
+        """No failures gives 0 %, and no requests gives no answer."""
+        failed_rate = " or ".join(format_rate(f"{matcher},") for matcher in self.failure_matchers)
+        total_rate = _build_traffic_query(format_rate)
+        return f"(sum by ($by) ({failed_rate}) or {total_rate} * 0) / ({total_rate} > 0)"
+
+    def iter_latency_measures(self, quantile: str) -> Iterator[Measure]:
+        """Yield the measures for the time within which the given quantile of requests was answered."""
         bucket = f"{self.histogram}_bucket"
-        query = f"histogram_quantile({quantile}, sum by (le,$by) (rate({bucket}{{{self.deduplication_matcher}$of}}[$over]))){self.scale}"
-        return Measure(self.exporter, (bucket,), query, self.label_schemes)
+        classic_query = f"histogram_quantile({quantile}, sum by (le,$by) ({self._format_rate(bucket)}))"
+        native_query = f"histogram_quantile({quantile}, sum by ($by) ({self._format_rate(self.histogram)}))"
+        yield self._build_native_measure(f"({native_query} or {classic_query}){self.scale}")
+        yield Measure(self.exporter, (bucket,), classic_query + self.scale, self.label_schemes)
+
+    def _format_rate(self, metric: str, matcher: str = "") -> str:
+        return f"rate({metric}{{{matcher}{self.deduplication_matcher}$of}}[$over])"
+
+    def _build_native_measure(self, query: str) -> Measure:
+        """Its query also reads the classic form, because the workloads of a namespace switch one by one.
+
+        It is a measure of its own, because a store without native histograms may lack their functions.
+        """
+        return Measure(
+            self.exporter, (self.histogram,), query, self.label_schemes, probe_matcher=_NO_SUMMARY_MATCHER
+        )
+
+
+def _build_traffic_query(format_rate: _RateFormatter) -> str:
+    return f"sum by ($by) ({format_rate('')})"
 
 
 _REQUEST_METRICS = (
@@ -198,20 +219,28 @@ QUESTIONS = (
         "share of requests that fail",
         "ratio",
         "$value of the requests to $name fail (server errors, five-minute mean)",
-        tuple(server.build_error_rate_measure() for server in _REQUEST_METRICS),
+        tuple(
+            measure
+            for server in _REQUEST_METRICS
+            for measure in server.iter_count_measures(server.build_error_rate_query)
+        ),
     ),
     MetricQuestion(
         "latency",
         "time within which 95 % of the requests are answered",
         "seconds",
         "$name answers 95 % of its requests within $value",
-        tuple(server.build_latency_measure("0.95") for server in _LATENCY_METRICS),
+        tuple(measure for server in _LATENCY_METRICS for measure in server.iter_latency_measures("0.95")),
     ),
     MetricQuestion(
         "traffic",
         "requests a second",
         "per second",
         "requests to $name: $value",
-        tuple(server.build_traffic_measure() for server in _REQUEST_METRICS),
+        tuple(
+            measure
+            for server in _REQUEST_METRICS
+            for measure in server.iter_count_measures(_build_traffic_query)
+        ),
     ),
 )
