@@ -26,8 +26,11 @@ _MARKER_WORDS_PATTERN = re.compile(
     r"|(?:secret|card|email|iban)(?=[#>%']))"
 )
 """Also matches the start of a marker in a query. A card's last digits and a connection's target stay."""
-_MARKER_NUMBER_PATTERN = re.compile(r"#\d{12}(?=[> ])")
-_MASKED_MARKER_PATTERN = re.compile(r"<[\uff21-\uff5a][\uff10-\uff5a0-9:# -]*+|#\d{12}(?=[> ])")
+_MARKER_NUMBER_PATTERN = re.compile(r"#(?:\d{12}(?=[> ])|\d{7,11}(?=>))")
+"""The shorter numbers are those of an attached file."""
+_MASKED_MARKER_PATTERN = re.compile(
+    rf"<[\uff21-\uff5a][\uff10-\uff5a0-9:# -]*+|{_MARKER_NUMBER_PATTERN.pattern}"
+)
 
 
 def mask_markers(text: str) -> str:

@@ -175,3 +175,39 @@ def test_an_exact_name_wins_over_numbered_files():
     assert list_attachments(context, "1/b.csv") == files[:1]
     files.reverse()
     assert len(list_attachments(context, "b.csv")) == 3, "an outdated file must not win"
+
+
+def test_the_times_of_kibana_are_times():
+    cells, notes = read_column(["Feb 1, 2027 @ 00:02:00.000", "Jan 31, 2027 @ 23:58:00.500"])
+    assert (cells, notes) == (["2027-02-01 00:02:00+00", "2027-01-31 23:58:00.5+00"], [])
+
+
+@pytest.mark.parametrize(
+    ("cell", "has_note"),
+    [
+        ("Sun Jan 31 23:58:00 UTC 2027", True),
+        ("January 31st 2027, 11:58 pm", True),
+        ("31. Januar 2027", True),
+        ("Jan 31 23:58:00", True),
+        ("2027年1月31日", True),
+        ("backup-2027.tar", False),
+        ("the job was started again at 10:00", False),
+    ],
+)
+def test_a_time_in_an_unknown_form_gets_a_note(cell, has_note):
+    cells, notes = read_column([cell, cell])
+    assert (cells, bool(notes)) == ([cell, cell], has_note)
+
+
+@pytest.mark.parametrize("name", ["requests", "calls_2026", "Total calls"])
+@pytest.mark.parametrize("key", ["Zk3vTq9x" * 3, ""])
+def test_the_column_after_a_secret_keeps_its_name(name, key):
+    types, rows, _ = read_sheet(f"api_key,{name}\n{key},10\n")
+    assert list(types) == ["api_key", name]
+    assert "Zk3v" not in str(rows)
+
+
+@pytest.mark.parametrize("first_row", ["password,Hunter2abc9", "api_key,quiltedharbour"])
+def test_a_list_of_settings_shows_no_secret_as_a_column_name(first_row):
+    types, _, _ = read_sheet(f"{first_row}\nuser,bob\nport,5432\n")
+    assert list(types)[1].startswith("<secret:")

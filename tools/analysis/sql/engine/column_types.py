@@ -32,8 +32,22 @@ _SIGNED_CELL = rf"regexp_replace({CELL}, '^(\p{{Sc}}?)\pZ?\((.*)\)(\pZ?\p{{Sc}})
 _AMOUNT = rf"regexp_replace({_SIGNED_CELL}, '^(-?)\p{{Sc}}\pZ?|\pZ?\p{{Sc}}$', '\1')"
 _NUMBER_LIKE_PATTERN = re.compile(r"\W*+\d[\d\W]*+(?:[A-Za-z]{1,3}[\d\W]*+)?Z?")
 _VERSION_NAME_PATTERN = re.compile(r"(?i:(?<![a-z])version)|Version")
-_DATE_FORMATS = ("%m/%d/%Y", "%d/%m/%Y", "%Y/%m/%d", "%d.%m.%Y", "%d-%b-%y", "%d-%b-%Y", "%d %b %Y")
-_CLOCK_FORMATS = ("", " %H:%M", " %H:%M:%S", " %I:%M %p", " %I:%M:%S %p")
+_DATE_FORMATS = (
+    "%m/%d/%Y",
+    "%d/%m/%Y",
+    "%Y/%m/%d",
+    "%d.%m.%Y",
+    "%d-%b-%y",
+    "%d-%b-%Y",
+    "%d %b %Y",
+    "%b %d, %Y",
+)
+_CLOCK_FORMATS = ("", " %H:%M", " %H:%M:%S", " %I:%M %p", " %I:%M:%S %p", " @ %H:%M:%S.%g")
+_YEAR_OR_CLOCK_PATTERN = re.compile(r"(?<![A-Za-z0-9_.-])(?:19|20)\d\d(?!\d)|\d:\d\d(?!\d)")
+_WORD_PATTERN = re.compile(r"[^\W\d_]{2,}")
+_MAX_TIME_CHARS = 60
+_MAX_TIME_WORDS = 4
+"""Such as a weekday, a month, `PM` and a zone."""
 _WHOLE_DIGITS = 15
 _MIN_DECIMALS = 6
 """A median has only the decimals of its column."""
@@ -186,7 +200,9 @@ class _ColumnProbe:
             rf"regexp_full_match({CELL}, '\d{{4}}-\d\d-\d\d.*') AND try_cast({CELL} AS {TIME}) NOTNULL"
         ):
             return Conversion(TIME)
-        if not self._holds_for_all(rf"regexp_full_match({CELL}, '(\d\d\.\d\d\.|\d+[-/ ]\w+[-/ ]).*')"):
+        if not self._holds_for_all(
+            rf"regexp_full_match({CELL}, '(\d\d\.\d\d\.|\d+[-/ ]\w+[-/ ]|\w+ \d+, ).*')"
+        ):
             return None
         readings = [
             f"try_strptime({CELL}, {[day + clock for clock in _CLOCK_FORMATS]})" for day in _DATE_FORMATS
@@ -216,4 +232,11 @@ class _ColumnProbe:
 
 
 def _count_number_like(cells: list[str]) -> int:
-    return sum(bool(_NUMBER_LIKE_PATTERN.fullmatch(cell)) for cell in cells)
+    return sum(bool(_NUMBER_LIKE_PATTERN.fullmatch(cell)) or _may_be_time(cell) for cell in cells)
+
+
+def _may_be_time(cell: str) -> bool:
+    """Judge by the shape alone, so that it holds for every language: a year or a clock, and a few words."""
+    if len(cell) > _MAX_TIME_CHARS or not _YEAR_OR_CLOCK_PATTERN.search(cell):
+        return False
+    return len(_WORD_PATTERN.findall(cell)) <= _MAX_TIME_WORDS

@@ -91,7 +91,7 @@ class MissFinder:
         query = "SELECT '' FROM found WHERE regexp_matches(value, '<[\uff41-\uff5a]{4}') LIMIT 1"
         for access in dict.fromkeys(access for node, access in accesses if id(node) not in parent_ids):
             if self._select_values(access, query):
-                yield f"{access} holds hidden values. No part of one can match, and those without a number all look equal."
+                yield f"{access} holds hidden values. No part of one can match, those without a number all look equal, and an attached file's secrets match only within it."
 
     def _resolve_access(self, node: Node, aliases: Mapping[str, Node]) -> _Access | None:
         access = self._parse_access(node)

@@ -51,8 +51,8 @@ _BINARY_OFFICE_STARTS = (b"PK", b"\xd0\xcf")
 
 def decode_file(name: str, content: bytes, redactor: Redactor) -> DecodedFile:
     """Raises BadInput with a reason that calls the file "it"."""
+    redactor = redactor.copy_for_attachment(name).copy_for_call()
     name = name.lower().removesuffix(".gz")
-    redactor = redactor.copy_for_call()
     stream, size = _unpack_content(content)
     if name.endswith((".xlsx", ".xlsm")):
         return _decode_workbook(stream.read(), redactor)

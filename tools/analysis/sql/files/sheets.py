@@ -15,6 +15,7 @@ from typing import TextIO
 
 from interlock.core.errors import BadInput
 from interlock.core.redaction import Redactor
+from interlock.core.redaction.guards import is_random_looking
 from interlock.core.redaction.rules.documents import map_secret_names
 from interlock.core.text.wording import truncate_words_with_ellipsis
 from interlock.tools.analysis.sql.files.packing import PackedTable, require_table_size
@@ -29,6 +30,7 @@ from interlock.tools.analysis.sql.tables.table import number_repeated_names
 _SEPARATOR_LINE_PATTERN = re.compile(r"sep=(.)\r?\n")
 _NO_NAME_PATTERN = re.compile(r"[-+]?[\d., ]*")
 _AMOUNT_PATTERN = re.compile(r"\W*+\d[\d.,' ]*+\W*+")
+_PLAIN_WORDS_PATTERN = re.compile(r"[A-Za-z_ .-]*")
 _EMPTY_CELLS = frozenset({"", "NULL"})
 _SAMPLE_LINES = 20
 _MAX_FOOTER_ROWS = 10
@@ -149,6 +151,33 @@ class _Body:
         return row
 
 
+def _heads_column_of_secrets(header: list[str], rows: Rows, redacted_rows: Rows) -> bool:
+    """Tell a row of names from the first row of a list of settings, where a secret stands beside its name."""
+    secret_names = map_secret_names(header)
+    for column, name in enumerate(header):
+        if name not in secret_names:
+            continue
+        cells = [row[column] for row in rows]
+        redacted_cells = [row[column] for row in redacted_rows]
+        # The names of further settings, such as `user`, can be hidden too.
+        secret_count = sum(
+            cell != redacted_cell and not _PLAIN_WORDS_PATTERN.fullmatch(cell)
+            for cell, redacted_cell in zip(cells, redacted_cells, strict=True)
+        )
+        filled_count = sum(cell.strip() not in _EMPTY_CELLS for cell in cells)
+        if 2 * secret_count > filled_count or not filled_count:
+            return True
+    return False
+
+
+def _redact_column_names(header: list[str], redacted_header: list[str], redactor: Redactor) -> list[str]:
+    """Redact each name alone, so that none is taken for the value of the name before it."""
+    return [
+        redacted_name if is_random_looking(name) else redactor.clean_text(name)
+        for name, redacted_name in zip(header, redacted_header, strict=True)
+    ]
+
+
 def _iter_redacted_batches(
     heading_rows: Rows, body: _Body, redactor: Redactor, batch_bytes: int
 ) -> Iterator[tuple[list[str], Rows, Rows]]:
@@ -164,7 +193,11 @@ def _iter_redacted_batches(
         names = map_secret_names(chain.from_iterable(rows))
         redacted_rows = redactor.clean_rows(rows, names)
         body_rows = redacted_rows[len(leading_rows) :]
-        yield redacted_rows[0], body_rows[: len(batch)], body_rows[len(batch) + len(later_rows) :]
+        redacted_batch = body_rows[: len(batch)]
+        header = redacted_rows[0]
+        if header != heading_rows[0] and _heads_column_of_secrets(heading_rows[0], batch, redacted_batch):
+            header = _redact_column_names(heading_rows[0], header, redactor)
+        yield header, redacted_batch, body_rows[len(batch) + len(later_rows) :]
         if later_rows and names:
             for row in batch:
                 latest_names = list(map(names.get, row, latest_names, strict=False))

@@ -81,7 +81,7 @@ def _open_attachment(
     tables = file.tables
     if not tables:
         # The asker wrote this text, so its secrets get no numbers that could be compared with those of a source.
-        redactor = context.redaction.hidden_values.redactor
+        redactor = context.redaction.hidden_values.redactor.copy_for_attachment(title)
         text = file.text.removeprefix("\ufeff")
         document = parse_json_or_none(file.json_text or text)
         if isinstance(document, dict | list):
