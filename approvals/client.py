@@ -278,13 +278,13 @@ class ChangeClient(ChangeViewer):
         try:
             return self.get(principal, change_id)
         except PolicyDenied:
-            change = self.get_redacted_change(change_id)
-            return self._build_requester_view(principal, replace(change, card=None))
+            return self._build_requester_view(principal, self.get_redacted_change(change_id))
 
     def _build_requester_view(self, principal: Principal, change: Change) -> Change:
         change = self.add_waiting_details(change, shows_names=is_private_view(principal))
         change = self.hide_foreign_ids(self.reveal_reason(change, [principal]), [principal])
-        return select_change_view(self._get_policy().policy, principal, change)
+        row, _ = self._change_store.get(change.id)
+        return select_change_view(self._get_policy(), principal, row, change)
 
     def _redact_reason(self, reason: str) -> str:
         redacted_reason = self._redactor.clean_text(

@@ -29,6 +29,7 @@ from interlock.approvals.policy.remaining_approvers import (
 )
 from interlock.approvals.reader import ChangeReader
 from interlock.approvals.state.cap_delay import CapDelay
+from interlock.approvals.state.change_outline import FOREIGN_CHANGE_NAME
 from interlock.approvals.state.changes import Change
 from interlock.approvals.state.holds import read_holding_messages
 from interlock.approvals.state.night_approvals import list_night_approvals
@@ -196,7 +197,7 @@ class ChangeViewer(ChangeReader):
                 for reader in readers:
                     self.require_reader(reader, match[0])
             except InterlockError:
-                return "another change"
+                return FOREIGN_CHANGE_NAME
             return match[0]
 
         return _CHANGE_ID_PATTERN.sub(mask_id, text)

@@ -3,10 +3,10 @@
 from __future__ import annotations
 
 from collections.abc import Iterable
-from dataclasses import replace
 
 from interlock.approvals.policy.effective_policy import EffectivePolicy
-from interlock.approvals.state.changes import HIDDEN_REASON_NOTICE, Change, list_shown_namespaces
+from interlock.approvals.state.change_outline import build_change_outline
+from interlock.approvals.state.changes import Change, list_shown_namespaces
 from interlock.approvals.state.proposal import parse_stored_request
 from interlock.approvals.state.store import ChangeRow
 from interlock.core.authorization import authorize, enforce
@@ -17,7 +17,6 @@ from interlock.core.policy import AuthzRequest, Policy
 
 TOOL = "proposals"
 """The tool name that policies use for reading changes."""
-UNREADABLE_NOTE = "the details are left out: you may not read every namespace of this change"
 
 
 def list_read_requests(cluster: str, namespaces: Iterable[str]) -> list[AuthzRequest]:
@@ -53,36 +52,11 @@ def can_read_change(effective_policy: EffectivePolicy, principal: Principal, row
     return True
 
 
-def select_change_view(policy: Policy, principal: Principal, change: Change) -> Change:
-    """Return the change, without anything that was read from the cluster unless the principal may read it."""
-    if can_read_namespaces(policy, principal, change.cluster, change.namespaces):
+def select_change_view(
+    effective_policy: EffectivePolicy, principal: Principal, row: ChangeRow, change: Change
+) -> Change:
+    """Return the change of this row to its readers, and only its outline to anybody else."""
+    if can_read_change(effective_policy, principal, row):
         return change
-    card = change.card and replace(
-        change.card,
-        args=(),
-        diff=(),
-        radius=(),
-        owner="",
-        warnings=(),
-        preview=None,
-        steps=(),
-        findings=(),
-        related=(),
-        owner_groups=(),
-    )
-    outcome = change.outcome and replace(change.outcome, evidence="", inverse=None)
-    if change.requesters[0] != principal.id:
-        change = replace(change, reason=HIDDEN_REASON_NOTICE, is_reason_hidden=True)
-    return replace(
-        change.hide_decision_reasons(),
-        card=card,
-        note=UNREADABLE_NOTE,
-        outcome=outcome,
-        follow_up=None,
-        approvers=None,
-        cap_delay=None,
-        owner_notice="",
-        undoes="",
-        undone_by="",
-        redone_by="",
-    )
+    is_requester = effective_policy.resolve_canonical_id(principal.id) == change.requesters[0]
+    return build_change_outline(change, is_requester=is_requester)

@@ -398,7 +398,8 @@ class ApprovalWorkflow:
 
     def _select_view(self, effective_policy: EffectivePolicy, principal: Principal, change: Change) -> Change:
         change = self._reader.reveal_reason(change, [principal])
-        return select_change_view(effective_policy.policy, principal, change)
+        row, _ = self._change_store.get(change.id)
+        return select_change_view(effective_policy, principal, row, change)
 
     def _follow_join(self, change_id: str) -> str:
         row, _ = self._change_store.follow_join(change_id)

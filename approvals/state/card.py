@@ -149,7 +149,7 @@ class Card:
             # Programs read this text from `show --json`, so the released label stays.
             "kept by": (self.owner,) if self.owner else (),
             "warnings": self.other_warnings,
-            "undone by": (self.undone_by,),
+            "undone by": (self.undone_by,) if self.undone_by else (),
             "asked by": self.requesters,
             "owners": (self.owner_names,) if self.owner_groups else (),
             "needs": (self.quorum,),

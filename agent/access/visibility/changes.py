@@ -43,6 +43,13 @@ def can_all_see_change(
     runtime: ChangeVisibilityServices, readers: Sequence[Principal], change: Change
 ) -> bool:
     """Return whether all may read the change's namespace and, for a draft, its repository and its answers."""
+    from interlock.approvals.policy.change_readers import can_read_namespaces  # Most questions see no change.
+
+    # A chat shows a change to nobody whom its page would refuse.
+    if not all(
+        can_read_namespaces(runtime.policy, reader, change.cluster, change.namespaces) for reader in readers
+    ):
+        return False
     if not can_all_read_namespaces(runtime, readers, change):
         return False
     if change.action != PULL_REQUEST_DRAFT:

@@ -5,7 +5,8 @@ from dataclasses import replace
 
 import pytest
 
-from interlock.approvals.policy.change_readers import UNREADABLE_NOTE, select_change_view
+from interlock.approvals.policy.change_readers import select_change_view
+from interlock.approvals.state.change_outline import UNREADABLE_NOTE
 from interlock.approvals.state.changes import Outcome
 from interlock.core.errors import PolicyDenied
 from tests.core.assessment.objects import build_workload
@@ -68,9 +69,13 @@ def test_one_unreadable_step_hides_every_field_that_was_read_from_the_cluster():
         "findings",
         "related",
         "owner_groups",
+        "return_diff",
+        "ended_namespaces",
+        "undone_by",
     )
     change_fields = (
         "follow_up",
+        "night_approval",
         "approvers",
         "cap_delay",
         "owner_notice",
@@ -83,16 +88,15 @@ def test_one_unreadable_step_hides_every_field_that_was_read_from_the_cluster():
         change = gate.request_action(build_edit(build_version("scratch"), build_version("other")))
         private_change = replace(
             change,
-            args={"steps": [{"args": {"namespace": "bank"}}]},
             card=replace(change.card, **dict.fromkeys(card_fields, PRIVATE_TEXT)),
             outcome=Outcome(
                 changed=True, verified=True, evidence=PRIVATE_TEXT, inverse={"reason": PRIVATE_TEXT}
             ),
             **dict.fromkeys(change_fields, PRIVATE_TEXT),
         )
-        policy = gate.rules().policy
-        view = select_change_view(policy, gate.who("ana"), private_change)
-        assert select_change_view(policy, gate.who("ana"), replace(private_change, card=None)).card is None
+        row, _ = gate.change_store.get(change.id)
+        row = replace(row, request={**row.request, "args": {"steps": [{"args": {"namespace": "bank"}}]}})
+        view = select_change_view(gate.rules(), gate.who("ana"), row, private_change)
     assert [name for name in card_fields if getattr(view.card, name)] == []
     assert [name for name in change_fields if getattr(view, name)] == []
     assert view.outcome == Outcome(changed=True, verified=True, evidence="")
@@ -100,10 +104,12 @@ def test_one_unreadable_step_hides_every_field_that_was_read_from_the_cluster():
 
 
 @pytest.mark.parametrize(("name", "is_hidden"), [("ana", False), ("ben", True)])
-def test_without_the_right_to_read_only_the_requester_sees_the_reason(name, is_hidden):
+def test_without_the_right_to_read_only_the_requester_sees_the_reason_and_arguments(name, is_hidden):
     with open_gate(build_version("scratch")) as gate:
         gate.bundle(HEADER, RULES + READ_BAN)
         change = gate.request_action(build_edit(build_version("scratch"), build_version("other")))
-        view = select_change_view(gate.rules().policy, gate.who(name), replace(change, reason=PRIVATE_TEXT))
+        row, _ = gate.change_store.get(change.id)
+        view = select_change_view(gate.rules(), gate.who(name), row, replace(change, reason=PRIVATE_TEXT))
+    assert ("other" not in json.dumps(view.args)) is is_hidden
     assert view.is_reason_hidden is is_hidden
     assert (PRIVATE_TEXT not in view.reason) is is_hidden
