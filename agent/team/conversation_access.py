@@ -8,15 +8,20 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from sqlalchemy import ColumnElement, exists
+from sqlalchemy import ColumnElement, exists, func
 
+from interlock.agent.answers.turns import STOPPED_KEY_PREFIX
 from interlock.core.store.tables import share, turn
 
 if TYPE_CHECKING:
     from interlock.agent.intake.model import Question
     from interlock.core.identity import Principal
 
-_IS_SHARED = exists().where(share.c.conversation == turn.c.conversation, share.c.last_turn >= turn.c.id)
+# No read shows which namespaces a stopped question is about, so sharing leaves it out.
+_IS_STOPPED = func.coalesce(turn.c.key, "").startswith(STOPPED_KEY_PREFIX)
+_IS_SHARED = (
+    exists().where(share.c.conversation == turn.c.conversation, share.c.last_turn >= turn.c.id) & ~_IS_STOPPED
+)
 IS_OPEN_TO_ALL: ColumnElement[bool] = turn.c.question_fields["is_public"].as_boolean() | _IS_SHARED
 
 

@@ -12,7 +12,7 @@ from sqlalchemy import select
 from interlock.agent.access.visibility.call_records import add_call_records
 from interlock.agent.access.visibility.data_origins import OriginTracker
 from interlock.agent.answers.answer import build_plain_answer
-from interlock.agent.answers.turns import Turn
+from interlock.agent.answers.turns import STOPPED_KEY_PREFIX, Turn
 from interlock.agent.intake.model import ALERT_QUESTION, StoredQuestion
 from interlock.agent.runtime import Runtime
 from interlock.core.clusters.read_tracking import ObjectNames
@@ -22,7 +22,6 @@ from interlock.surfaces.questions.client import QuestionClient, compute_lane
 from interlock.surfaces.questions.queued_question import QueuedQuestion
 from interlock.surfaces.questions.receipts import Receipt, build_stopped_error
 
-STOPPED_KEY_PREFIX = "stopped:"
 _MAX_QUESTIONS = 20
 
 

@@ -41,8 +41,9 @@ def can_open_turn(runtime: VisibilityServices, reader: Principal, turn: Turn) ->
     """Decide on every way into another person's turn, with its files, tables, charts, evidence and offers.
 
     An answer can rest on nothing that the policy judges, such as an attached file. It then needs the right to ask.
+    A stopped question stays its asker's own, because no read shows which namespaces it is about.
     """
-    if not can_see_answer(runtime, reader, turn.answer):
+    if turn.is_stopped or not can_see_answer(runtime, reader, turn.answer):
         return False
     if _build_authorization_requests(runtime, turn.answer.calls):
         return True

@@ -16,7 +16,7 @@ from fastapi import APIRouter, Request
 from fastapi.responses import PlainTextResponse, RedirectResponse, Response, StreamingResponse
 from starlette.concurrency import run_in_threadpool
 
-from interlock.agent.answers.turns import Turn
+from interlock.agent.answers.turns import STOPPED_KEY_PREFIX, Turn
 from interlock.agent.incidents.client import IncidentClient
 from interlock.agent.intake.model import Question
 from interlock.core.clock import SystemClock
@@ -60,7 +60,6 @@ from interlock.surfaces.http.pages.layout import split_at_stream_marker
 from interlock.surfaces.http.pages.responses import PostedForm, build_html_response, read_form
 from interlock.surfaces.http.pages.style import ATTACHMENTS_SCRIPT, CHAT_SCRIPT_HEADERS
 from interlock.surfaces.questions.unanswered import (
-    STOPPED_KEY_PREFIX,
     UnansweredQuestion,
     list_unanswered_questions,
     stop_and_keep_question,
@@ -295,8 +294,8 @@ class ChatPages:
             sidebar=sidebar,
             unanswered=unanswered,
             page_links=page_links,
-            sharing_form=render_share_form(name, last_turn.number, last_shared_turn)
-            if last_turn and context.auth.has_browser_sign_in
+            sharing_form=render_share_form(name, [view.turn for view in turns], last_shared_turn)
+            if context.auth.has_browser_sign_in
             else EMPTY_HTML,
             clusters=context.list_selectable_clusters(reader),
         )

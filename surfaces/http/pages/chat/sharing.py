@@ -2,11 +2,12 @@
 
 Threat: an answer made with one user's permissions reaches a user with fewer. Mechanism: the owner shares the
 turns so far. A turn is shown only to a signed-in reader who may ask and may read its evidence. No turn after the first
-forbidden one is shown, because a later answer may repeat an earlier one.
+forbidden one is shown, because a later answer may repeat an earlier one. A stopped question is left out.
 """
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from itertools import takewhile
 from typing import cast
 from urllib.parse import quote
@@ -15,13 +16,14 @@ from pydantic import JsonValue
 
 from interlock.agent.access.visibility.audience import can_open_turn
 from interlock.agent.answers.turns import Turn
+from interlock.agent.intake.model import read_stored_question
 from interlock.agent.runtime import Runtime
 from interlock.core.errors import PolicyDenied
 from interlock.core.identity import Principal
 from interlock.core.messaging.thread_store import ThreadStore
 from interlock.core.store.shares import get_last_shared_turn
 from interlock.core.text.wording import format_count
-from interlock.surfaces.http.pages.html import Html, render_tag
+from interlock.surfaces.http.pages.html import EMPTY_HTML, Html, render_tag
 from interlock.surfaces.result_tables import format_csv_path
 
 
@@ -37,6 +39,7 @@ def load_visible_shared_turns(
     all_shared_turns = runtime.conversations.list_earliest_turns(
         conversation, last_turn_number=get_last_shared_turn(runtime.store, conversation), max_turns=max_turns
     )
+    all_shared_turns = [turn for turn in all_shared_turns if not turn.is_stopped]
     turns = list(takewhile(lambda turn: can_open_turn(runtime, reader, turn), all_shared_turns))
     if all_shared_turns:
         audit_fields = {"principal": reader.id, "conversation": conversation, "turns": len(turns)}
@@ -63,11 +66,14 @@ def find_turn_of_file_link(
     return turn if not is_private and can_open_turn(runtime, reader, turn) else None
 
 
-def render_share_form(conversation: str, newest_turn: int, last_shared_turn: int) -> Html:
-    """Render the owner's buttons to start, extend or stop sharing.
+def render_share_form(conversation: str, turns: Sequence[Turn], last_shared_turn: int) -> Html:
+    """Render the owner's buttons to start, extend or stop sharing, and name the files that readers get.
 
-    `newest_turn` and `last_shared_turn` are turn numbers.
+    `last_shared_turn` is a turn number.
     """
+    newest_turn = max((turn.number for turn in turns if not turn.is_stopped), default=0)
+    if not newest_turn and not last_shared_turn:
+        return EMPTY_HTML
     path = f"/conversations/{quote(conversation)}"
 
     def render_share_button(label: str, last_turn: int) -> Html:
@@ -89,6 +95,10 @@ def render_share_form(conversation: str, newest_turn: int, last_shared_turn: int
             ),
             render_share_button("Stop sharing", 0),
         ]
+    # A later answer can quote the file of a stopped question.
+    file_names = dict.fromkeys(name for turn in turns for name in read_stored_question(turn).file_names)
+    if file_names:
+        parts.insert(1, render_tag("span", f"Sharing includes the attached files: {', '.join(file_names)}."))
     return render_tag("form", *parts, method="post", action=f"{path}/share", class_="share")
 
 

@@ -19,12 +19,11 @@ from interlock.surfaces.http.pages.chat.note_proposal import render_note_proposa
 from interlock.surfaces.http.pages.chat.tables import render_result_tables
 from interlock.surfaces.http.pages.chat.typed_parts import render_typed_parts
 from interlock.surfaces.http.pages.html import Html, render_tag
-from interlock.surfaces.questions.unanswered import STOPPED_KEY_PREFIX
 
 
 def render_turn_article(turn_view: TurnView, *, is_first: bool = False) -> Html:
     """Render a turn: the question, the answer's short summary, its buttons and its collapsed details."""
-    is_stopped = turn_view.turn.key.startswith(STOPPED_KEY_PREFIX)
+    is_stopped = turn_view.turn.is_stopped
     return render_tag(
         "article",
         render_tag("h1" if is_first else "h2", turn_view.question),
