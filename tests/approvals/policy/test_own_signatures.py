@@ -378,6 +378,7 @@ def test_no_action_on_pods_with_access_to_the_node_is_signed_alone_and_no_quorum
         ("db-0.db.office", True),
         ("api.later.svc", True),
         ("10.96.0.7:80", True),
+        ("api.office.cluster.local", True),
         ("alias:5432", True),
         ("api.shop.svc.cluster.local", False),
         ("https://api.example.com/v1", False),

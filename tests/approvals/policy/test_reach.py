@@ -81,7 +81,11 @@ def board():
     for name in ("shop", "office"):
         board.put("namespaces", "", name)
     board.put("services", "billing", "db", spec={"clusterIP": "10.0.0.1"})
-    board.put("pods", "mail", "smtp", status={"podIP": "10.0.0.2"})
+    addresses = {"clusterIPs": ["10.0.0.4", "fd00::9"], "externalIPs": ["192.0.2.4"]}
+    balancer = {"loadBalancer": {"ingress": [{"ip": "192.0.2.5"}]}}
+    board.put("services", "billing", "dual", spec=addresses, status=balancer)
+    status = {"podIP": "10.0.0.2", "podIPs": [{"ip": "10.0.0.2"}, {"ip": "fd00:1::2"}], "hostIP": "10.9.0.1"}
+    board.put("pods", "mail", "smtp", status=status)
     aliases = {"alias": "db.billing.svc.", "short": "alias.", "shop": "alias", "loop": "loop"}
     for name, target in aliases.items():
         board.put("services", "shop", name, spec={"externalName": target})
@@ -112,7 +116,32 @@ def collect_namespaces(board, before, after):
         ("short:80", {"billing"}),
         ("loop:80", set()),
         ("shop-0.shop", {"billing"}),
-        ("api..svc", set()),
+        ("api..svc", {""}),
+        ("api.$(NAMESPACE).svc", {""}),
+        ("api.office.cluster.local", {""}),
+        ("$(SERVICE).office", {"office"}),
+        ("localhost-proxy.office", {"office"}),
+        ("API.Office.svc.Corp.Example.:80", {"office"}),
+        ("_pg._tcp.db.office.svc.cluster.local", {"office"}),
+        ("_pg._tcp.db.office", {"office"}),
+        ("10-1-0-7.office.pod.corp.example", {"office"}),
+        ("10-0-0-2.shop.pod.cluster.local", {"shop", "mail"}),
+        ("fd00-1--2.shop.pod", {"shop", "mail"}),
+        ("https%3A%2F%2Fapi%2Eoffice", {"office"}),
+        ("[fd00::9]:5432", {"billing"}),
+        ("host=FD00:0:0:0:0:0:0:0009", {"billing"}),
+        ("fd00:1::2", {"mail"}),
+        ("::ffff:10.0.0.1", {"billing"}),
+        ("http://[::ffff:a00:1]/", {"billing"}),
+        ("012.0.0.1", {"billing"}),
+        ("010.0.0.1", {"billing"}),
+        ("http://167772161/", {"billing"}),
+        ({"DB_HOST": "0xa000001"}, {"billing"}),
+        ("192.0.2.4 192.0.2.5", {"billing"}),
+        ("10.9.0.1:30432", {""}),
+        ("[2001:db8::1]:443", set()),
+        ("api.office.example.com", set()),
+        ("kubernetes.labels.pod.name", set()),
         (["api.office", 1, {"a": "api.later.svc"}], {"office", "later"}),
         ({"name": "DB_HOST", "value": "alias"}, {"billing"}),
         ({"name": "MODE", "value": "alias"}, set()),
@@ -128,6 +157,11 @@ def test_an_address_is_new_under_another_key_or_a_second_time(board):
     assert collect_namespaces(board, before, before | {"b": "1"}) == set()
     for after in ({"b": "api.office"}, {"a": "api.office api.office"}):
         assert collect_namespaces(board, before, after) == {"office"}
+
+
+@pytest.mark.parametrize("value", ["30", "1.2.3", "12:30:45", "std::vector", "[::1]:80", "0.0.0.0:80"])
+def test_a_value_that_is_no_address_needs_no_right_to_list_the_cluster(board, value):
+    assert collect_namespaces(SimpleNamespace(get=board.get), {}, {"mode": value}) == set()
 
 
 def test_the_services_are_read_whole_for_an_ip_address():
