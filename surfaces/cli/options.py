@@ -288,20 +288,23 @@ def open_cli_runtime(
 ) -> Iterator[Runtime]:
     """Open the runtime that these command-line options describe. `settings` replaces `config` and `flags`."""
     from interlock.agent.runtime import open_runtime
-    from interlock.core.settings.load import resolve_cache_dir, resolve_state_dir
+    from interlock.core.settings.load import resolve_cache_dir
+    from interlock.surfaces.cli.state_folder import open_state_dir
 
     for folder in knowledge:
         if not folder.is_dir():
             raise BadInput(f"--knowledge {folder} is not a folder")
+    settings = settings or load_cli_settings(config, flags)
     with (
         open_replay_folder(replay) if replay else nullcontext() as replay_dir,
+        open_state_dir(settings) as state_dir,
         open_runtime(
-            settings or load_cli_settings(config, flags),
+            settings,
             principal=local_principal(),
             replay=replay_dir,
             cluster_url=cluster_url,
             knowledge=knowledge,
-            state_dir=resolve_state_dir(os.environ),
+            state_dir=state_dir,
             cache_dir=resolve_cache_dir(os.environ),
             environment=os.environ,
         ) as runtime,

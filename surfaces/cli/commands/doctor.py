@@ -136,6 +136,25 @@ def _list_upgrade_notes(runtime: Runtime, releases: list[ReleaseNotes] | None) -
     return notes
 
 
+def _describe_missing_database(runtime: Runtime, findings: list[Health]) -> list[Health]:
+    """Do not name the temporary database on which the checks run until a real one exists."""
+    from interlock.core.settings.load import resolve_state_dir
+
+    state_dir = resolve_state_dir(os.environ)
+    if runtime.demo or runtime.state_dir == state_dir:
+        return findings
+    detail_by_name = {
+        "store": f"no database yet; the first question creates it in {state_dir}",
+        "record": "no records yet",
+    }
+    return [
+        Health(finding.name, "ok", detail_by_name[finding.name])
+        if finding.name in detail_by_name and finding.state == "ok"
+        else finding
+        for finding in findings
+    ]
+
+
 def _run_demo_investigation(runtime_options: RuntimeOptions, earlier_findings: list[Health]) -> list[Health]:
     """Investigate the demo, if the first model has passed its probe and so the policy allows it."""
     from interlock.surfaces.cli.demo_investigation import CHECK_NAME, investigate_demo
@@ -195,7 +214,7 @@ def _run_health_checks(
 
     try:
         with runtime_options.open_runtime() as runtime, finish_plan_trials():
-            findings = collect_health_findings(runtime, ask_models=True)
+            findings = _describe_missing_database(runtime, collect_health_findings(runtime, ask_models=True))
             findings += _list_upgrade_notes(runtime, releases)
             if dismiss_notes and not runtime.store_problem:
                 with runtime.store.write() as connection:

@@ -10,6 +10,7 @@ from interlock.core.errors import BadInput, NotFound
 from interlock.core.settings import Settings
 from interlock.core.store import open_configured_store, open_default_sqlite_store
 from interlock.core.store.backup import restore_database_backup, write_database_backup
+from interlock.surfaces.cli.state_folder import LOOKING_COMMANDS
 from tests.support.database.migrated import migrated
 
 COMMANDS = (
@@ -33,6 +34,15 @@ def test_a_missing_database_is_named_and_not_created(interlock, tmp_path, monkey
     result = interlock(*command.split())
     assert result.code != 0 and f"no database at {path}" in " ".join(result.err.split())
     assert not path.exists() and not list(tmp_path.glob("*backup*"))
+
+
+@pytest.mark.parametrize("command", LOOKING_COMMANDS)
+def test_a_command_that_only_looks_leaves_no_database_to_back_up(interlock, tmp_path, command):
+    required_args = {"audit show": ["1"], "incidents show": ["inc_1"], "show": ["chg-1"]}.get(command, [])
+    result = interlock(*command.split(), *required_args)
+    assert "Usage:" not in result.err and "interlock-state-" not in result.out
+    assert not (tmp_path / "state").exists()
+    assert interlock("store", "backup", "night.backup").code != 0
 
 
 def test_a_backup_names_its_database(interlock, tmp_path):
