@@ -9,8 +9,8 @@ from __future__ import annotations
 
 import hashlib
 import json
-from collections.abc import Mapping
-from dataclasses import dataclass
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass, field
 from typing import Protocol
 
 from pydantic import JsonValue
@@ -71,6 +71,8 @@ class Verification:
     broken_at: int | None = None
     problem: str = ""
     sealed: int | None = None
+    uncovered: Mapping[str, Sequence[int]] = field(default_factory=dict)
+    """The fields of an export that no hash covers, with the numbers of their records."""
 
     @property
     def intact(self) -> bool:

@@ -21,7 +21,7 @@ from interlock.core.store import Store
 from interlock.core.store.tables import audit, decision
 
 REASON_DIGEST_FIELD = "reason_sha256"
-_DECISION_KINDS = ("change.approve", "change.vote", "change.deny")
+DECISION_KINDS = ("change.approve", "change.vote", "change.deny")
 SALT_LENGTH = 32
 CHANGED_REASON = Reason("[the stored reason was changed after the decision]")
 
@@ -33,7 +33,7 @@ def build_reason_fields(reason: str, signature: str) -> dict[str, JsonValue]:
 
 def add_reason(store: Store, record: Record, names: Mapping[str, str]) -> Record:
     """Return a decision's record with its reason. `names` has the people who are not forgotten."""
-    if record.kind not in _DECISION_KINDS or "reason" in record.body:
+    if record.kind not in DECISION_KINDS or "reason" in record.body:
         return record
     actor = str(record.body.get("by"))
     query = select(decision).filter_by(
@@ -52,7 +52,7 @@ def add_reason(store: Store, record: Record, names: Mapping[str, str]) -> Record
 
 def find_record_with_changed_reason(store: Store) -> Record | None:
     """Return the first record whose reason is no longer stored as it was given."""
-    query = select(audit).where(audit.c.kind.in_(_DECISION_KINDS)).order_by(audit.c.seq)
+    query = select(audit).where(audit.c.kind.in_(DECISION_KINDS)).order_by(audit.c.seq)
     with store.read() as connection:
         # The records come first, so that a decision which is made meanwhile cannot seem to be missing.
         records = [parse_audit_row(cast("Row", row)) for row in connection.execute(query)]

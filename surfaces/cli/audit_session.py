@@ -29,6 +29,7 @@ from interlock.core.settings.load import resolve_state_dir
 from interlock.core.store import Store, open_configured_store
 from interlock.core.store.retention import Retention
 from interlock.surfaces.cli.options import load_cli_settings
+from interlock.surfaces.cli.state_folder import open_state_dir
 from interlock.surfaces.demo.folder import DemoFolder
 
 if TYPE_CHECKING:
@@ -120,6 +121,12 @@ class AuditSession:
         ).send_pending_records()
 
 
+def load_configured_signing_key(config: Path | None) -> Ed25519PrivateKey:
+    """Return the key that signs checkpoints, and create it if it does not exist. This needs no database."""
+    audit_settings = load_cli_settings(config).get_section(AuditSettings)
+    return load_or_create_signing_key(get_signing_key_path(audit_settings, resolve_state_dir(os.environ)))
+
+
 @contextmanager
 def open_audit_session(
     config: Path | None, *, demo: bool = False, must_exist: bool = False
@@ -133,7 +140,7 @@ def open_audit_session(
             directory = demo_folder.state_dir
         else:
             settings = load_cli_settings(config)
-            directory = resolve_state_dir(os.environ)
+            directory = stack.enter_context(open_state_dir(settings))
         store = open_configured_store(settings, directory, must_exist=must_exist)
         stack.callback(store.close)
         yield AuditSession(settings, store, directory)

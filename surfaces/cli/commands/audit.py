@@ -128,6 +128,7 @@ def verify(
     With FILE, verify a whole export in JSON lines instead. That needs no database, and uses no checkpoints.
     """
     from interlock.core.audit.export_file import verify_export
+    from interlock.core.text.wording import join_first_names
 
     if file and public_key:
         raise BadInput("an export has no checkpoints", hint="leave out --public-key")
@@ -144,6 +145,7 @@ def verify(
             "head": verification.head,
             "intact": verification.intact,
             "sealed": verification.sealed,
+            **({"uncovered": verification.uncovered} if verification.uncovered else {}),
         }
         click.echo(
             json.dumps({**summary, "broken_at": verification.broken_at, "problem": verification.problem})
@@ -153,6 +155,9 @@ def verify(
         click.echo(
             f"It is this installation's log if `interlock audit show {verification.records}` has that hash."
         )
+        for field, numbers in verification.uncovered.items():
+            records = join_first_names([str(number) for number in numbers], 10)
+            click.echo(f"Not verified, because no hash covers it: `{field}` of record {records}.")
     elif verification.intact:
         unsealed_count = verification.records - (verification.sealed or 0)
         seal_status = f"sealed up to {verification.sealed}" if verification.sealed else "not sealed yet"
@@ -272,9 +277,9 @@ def checkpoint(config: Path | None, demo: bool) -> None:
 def key(config: Path | None) -> None:
     """Print the public key that verifies checkpoints. Store it separately from the database."""
     from interlock.core.audit.keys import format_public_key_pem
+    from interlock.surfaces.cli.audit_session import load_configured_signing_key
 
-    with _open_session(config) as session:
-        click.echo(format_public_key_pem(session.load_signing_key().public_key()), nl=False)
+    click.echo(format_public_key_pem(load_configured_signing_key(config).public_key()), nl=False)
 
 
 @audit.command(epilog="\b\nExample:\n  interlock audit push")
