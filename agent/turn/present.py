@@ -28,6 +28,7 @@ from interlock.agent.turn import cluster_coverage
 from interlock.agent.turn.answer_charts import build_charts
 from interlock.agent.turn.answer_clusters import report_cluster_coverage, require_reachable_cluster
 from interlock.agent.turn.answer_offers import OfferChooser
+from interlock.agent.turn.fixed_verdict import limit_good_news
 from interlock.agent.turn.inquiry import Inquiry
 from interlock.agent.turn.notes import TurnNotes
 from interlock.agent.turn.outcome import Outcome
@@ -116,6 +117,8 @@ class AnswerBuilder:
             attached_ids = list_cited_ids([], verdict, (*offers, *drafts, *tables, *charts))
             attached_ids.add(finding.diagnosis_id)
             reply, cited_evidence = _hide_unwritten_citations(reads, reply, cited_evidence, attached_ids)
+        elif verdict and diagnosis:
+            verdict = limit_good_news(verdict, diagnosis, reply.subjects)
         answer = Answer(
             mode=outcome.mode,
             brief=reply.brief,

@@ -197,7 +197,9 @@ def render_status_line(answer: Answer, *, is_fixed: bool = False) -> Html:
     state_badge, labels = EMPTY_HTML, []
     if verdict := answer.verdict:
         labels.append(_CATEGORY_LABELS.get(verdict.category, verdict.category.replace("_", " ")))
-        if verdict.state != "unknown":
+        # The fixed report checks a place, and cannot tell whether that answers the question.
+        is_unread_good_news = answer.is_built_in and verdict.state in ("healthy", "recovered")
+        if verdict.state != "unknown" and not is_unread_good_news:
             state_badge = render_tag("b", _STATE_LABELS[verdict.state], class_=verdict.state)
             labels.append(f"{verdict.confidence} confidence")
     if is_fixed:
