@@ -61,6 +61,8 @@ class Diagnosis:
     coverage: Fact | None = None
     """How much behaviour was compared."""
     limits: tuple[str, ...] = ()
+    has_failing_work: bool = False
+    """Whether the logs show requests that fail or are slow."""
 
     @property
     def is_inconclusive(self) -> bool:
@@ -120,6 +122,7 @@ def parse_diagnosis(call: CompletedCall) -> Diagnosis:
         caveat=call.build_fact(data.caveat) if data.caveat else None,
         coverage=call.build_fact(data.coverage.describe()) if data.coverage else None,
         limits=tuple(data.limits),
+        has_failing_work=data.harm is not None,
     )
 
 

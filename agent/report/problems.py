@@ -83,6 +83,8 @@ def build_calm_reply(diagnosis: Diagnosis, scope: str, focus: CitedObject | None
         statements = (paused_state, wording.quote_object_note(focus))
     elif diagnosis.is_inconclusive:
         statements = _describe_missing_result(diagnosis, scope)
+    elif diagnosis.state == "unknown" and diagnosis.has_failing_work:
+        statements = (Statement(f"No check explains what can be seen in {scope}."),)
     elif focus and focus.display:
         readiness = f": {wording.format_ready_pod_count(focus)}" if focus.ready is not None else ""
         text = f"No check finds a fault in {format_name_with_namespace(focus.ref)}{readiness}."

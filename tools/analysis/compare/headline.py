@@ -25,12 +25,13 @@ def describe_difference(difference: Difference, now: datetime) -> str:
     detail = truncate_words_with_ellipsis(difference.text, 130)
     if difference.at is None:
         return f"The pods of {name} differ from each other in their {lines}: {detail}."
+    start = format_time_of_day(difference.at, now)
+    if difference.follows_excerpts:
+        start += " or earlier"
     if difference.ended_at:
-        period = (
-            f"from {format_time_of_day(difference.at, now)} to {format_time_of_day(difference.ended_at, now)}"
-        )
+        period = f"from {start} to {format_time_of_day(difference.ended_at, now)}"
         return f"{_describe_ended_harm(difference, lines, period)} That is over."
-    since = f"since {format_time_of_day(difference.at, now)}"
+    since = f"since {start}"
     if difference.latest_value is not None:
         return _describe_eased_harm(difference, lines, since)
     if difference.shift and difference.kind == "share":
@@ -39,9 +40,11 @@ def describe_difference(difference: Difference, now: datetime) -> str:
         return _describe_median(difference, difference.shift, lines, since)
     if difference.kind == "new":
         example = truncate_words_with_ellipsis(difference.example, 130)
-        return f"{name} has logged lines like `{example}` {since}; before that, it logged none."
+        return (
+            f"{name} has logged lines like `{example}` {since}; {_name_baseline(difference)}, it logged none."
+        )
     if difference.kind == "gone":
-        return f"{name} has logged no {lines} {since}; before that, it did so regularly."
+        return f"{name} has logged no {lines} {since}; {_name_baseline(difference)}, it did so regularly."
     if difference.kind == "metric":
         return f"The {topic} of {name} has been {detail} {since}."
     return f"The {lines} of {name} have changed {since}: {detail}."
@@ -60,10 +63,23 @@ def describe_harm(difference: Difference) -> str:
     verb = "has had" if latest else "has"
     if latest:
         latest += " failed or unusual"
-    before = f"(before: {format_share(shift.before)}{latest})"
+    baseline = "in older excerpts" if difference.follows_excerpts else "before"
+    before = f"({baseline}: {format_share(shift.before)}{latest})"
     if participle := _PARTICIPLE_PATTERN.match(shift.value):
         return f"{verb} {share} {participle[0]} {before}"
     return f"{verb} {difference.feature} {truncate_words_with_ellipsis(shift.value, 60)} in {share} {before}"
+
+
+def _name_baseline(difference: Difference) -> str:
+    """Claim nothing about a time that was not read."""
+    return "in older excerpts" if difference.follows_excerpts else "before that"
+
+
+def describe_onset(difference: Difference) -> str:
+    """Word the start of a difference for a timeline."""
+    if difference.follows_excerpts:
+        return f"The behaviour of {difference.workload} had changed by this time"
+    return f"The behaviour of {difference.workload} changed"
 
 
 def _name_lines(difference: Difference) -> str:
@@ -126,7 +142,7 @@ def _describe_ended_harm(difference: Difference, lines: str, period: str) -> str
     if shift and difference.kind == "share":
         return _describe_share(difference, shift, lines, period)
     if shift:
-        values = f"was {format_number(shift.after)}; before that, it was {format_number(shift.before)}"
+        values = f"was {format_number(shift.after)}; {_name_baseline(difference)}, it was {format_number(shift.before)}"
         return f"The {lines} of {name} were slow {period}: the median {difference.feature} {values}."
     if difference.kind == "new":
         return f"{name} logged lines like `{truncate_words_with_ellipsis(difference.example, 130)}` {period}."
@@ -145,14 +161,14 @@ def _describe_share(difference: Difference, shift: Shift, lines: str, period: st
     if participle and is_outcome_field(difference.feature):
         verb = "were" if shift.before else "was"
         outcome = shift.value if shift.value == participle[0] else f"{participle[0]} ({shift.value})"
-        return f"{subject} {be_form} {outcome} {period}; before that, {before} {verb}."
+        return f"{subject} {be_form} {outcome} {period}; {_name_baseline(difference)}, {before} {verb}."
     value = truncate_words_with_ellipsis(shift.value, 60)
-    return f"{subject} {have_form} {difference.feature} {value} {period}; before that, {before} had."
+    return f"{subject} {have_form} {difference.feature} {value} {period}; {_name_baseline(difference)}, {before} had."
 
 
 def _describe_median(difference: Difference, shift: Shift, lines: str, since: str) -> str:
     subject = f"The {lines} of {difference.workload.name}"
-    values = f"the median {difference.feature} is {format_number(shift.after)}; before that, it was {format_number(shift.before)}"
+    values = f"the median {difference.feature} is {format_number(shift.after)}; {_name_baseline(difference)}, it was {format_number(shift.before)}"
     if is_duration_field(difference.feature) and shift.after > shift.before:
         return f"{subject} have been slow {since}: {values}."
     return f"{subject} have changed {since}: {values}."

@@ -74,6 +74,8 @@ class Difference(StrictModel):
     shift: Shift | None = Field(default=None, exclude_if=lambda shift: shift is None)
     trend: Trend = Field(default="", exclude_if=lambda trend: not trend)
     """The direction of failures, errors or durations. It is '' for a change that may be good or bad."""
+    follows_excerpts: bool = Field(default=False, exclude_if=lambda follows_excerpts: not follows_excerpts)
+    """Whether the time just before `at` was read only in excerpts, so that it may have begun earlier."""
     has_returned: bool = Field(default=False, exclude_if=lambda has_returned: not has_returned)
     """Whether this worsening follows a recovery."""
     is_over: bool = Field(default=False, exclude_if=lambda is_over: not is_over)

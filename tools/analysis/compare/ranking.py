@@ -68,6 +68,7 @@ def list_log_differences(
             update={
                 "closeness": stream.weight,
                 "qualifier": stream.qualifier,
+                "follows_excerpts": _follows_excerpts(stream, difference),
                 "is_significant": difference.is_significant and stream.weight >= MIN_SUBJECT_WEIGHT,
             }
         )
@@ -153,6 +154,13 @@ def rank_differences(
             difference.feature,
         ),
     )
+
+
+def _follows_excerpts(stream: Stream, difference: Difference) -> bool:
+    samples = stream.regular_samples
+    if difference.at is None or not samples or samples[0].time >= stream.continuous_from:
+        return False
+    return difference.at.timestamp() - stream.continuous_from < MIN_LASTING_SECONDS
 
 
 def _is_near_onset(difference: Difference, onset: datetime | None) -> bool:

@@ -54,6 +54,7 @@ class CurrentProblems:
     caveat: str = ""
     """What speaks against an all-clear."""
     coverage: str = ""
+    has_failing_work: bool = False
 
 
 @dataclass(frozen=True)
@@ -162,7 +163,11 @@ class CurrentProblemsCache:
         is_partial = bool(tool_runner.time_limits.find_interruption(cluster) or (sample and sample.warnings))
         coverage = data.coverage.describe() if data.coverage else ""
         overview = CurrentProblems(
-            active_troubles, is_partial=is_partial, caveat=data.caveat or "", coverage=coverage
+            active_troubles,
+            is_partial=is_partial,
+            caveat=data.caveat or "",
+            coverage=coverage,
+            has_failing_work=data.harm is not None,
         )
         if (
             not (active_troubles or data.caveat)

@@ -178,7 +178,8 @@ def render_current_problems(
             overview.problem, overview.hint or "`interlock doctor` says what can be reached."
         )
     if not overview.troubles:
-        state = f"No check finds a fault. {overview.caveat}".strip()
+        all_clear = "" if overview.has_failing_work else "No check finds a fault."
+        state = f"{all_clear} {overview.caveat}".strip()
         healthy_note = render_tag("p", f"{state} {overview.coverage} You could ask:")
         return render_section(
             "Current problems",
@@ -225,7 +226,7 @@ def _describe_cluster_state(overview: CurrentProblems) -> str:
     if overview.problem:
         return f"not read ({overview.problem})"
     if overview.caveat and not overview.troubles:
-        return f"no check finds a fault. {overview.caveat}"
+        return overview.caveat if overview.has_failing_work else f"no check finds a fault. {overview.caveat}"
     state = format_count(len(overview.troubles), "problem") if overview.troubles else "no problem found"
     if len(overview.troubles) == MAX_PROBLEMS:
         state = f"at least {state}"

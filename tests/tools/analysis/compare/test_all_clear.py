@@ -204,7 +204,7 @@ def test_an_outage_that_is_older_than_the_log_is_a_problem(open_cluster, options
 
 @pytest.mark.parametrize(
     "statuses",
-    [[200] * 9 + [500], [404], [200, 402], ["declined", "approved"], [500] * 195 + [200] * 25],
+    [[200] * 9 + [500], [404] * 5 + [200], [200, 402], ["declined", "approved"], [500] * 195 + [200] * 25],
     ids=["small share", "not found", "payment required", "declines", "ended"],
 )
 def test_statuses_that_show_no_present_outage_keep_the_all_clear(open_cluster, statuses):
@@ -314,3 +314,34 @@ def test_the_report_names_the_replica_whose_log_was_not_read(open_cluster):
     del cluster.logs["shop", pod_name("api", 1)]
     answer = answered(open_cluster(cluster), "is api healthy?")["answer"]
     assert any(line.startswith("Not read: ") and pod_name("api", 1) in line for line in answer.splitlines())
+
+
+def build_shop_with_statuses(choose_status, per_second):
+    """`choose_status` gets the age of a request in seconds. The log covers half an hour."""
+    cluster = build_shop(1)
+    line = '10.0.3.7 - - "POST /api/orders HTTP/1.1" {} 31 "-" "shop-app/4.1"'
+    ages = [step / per_second for step in range(1, int(1800 * per_second))]
+    lines = [(NOW - timedelta(seconds=age), line.format(choose_status(age))) for age in ages]
+    write_log(cluster, "shop", pod_name("api"), lines)
+    return cluster
+
+
+@pytest.mark.parametrize(("success_interval", "state"), [(None, "unknown"), (20, "healthy")])
+def test_requests_that_have_always_failed_get_no_all_clear(open_cluster, success_interval, state):
+    def choose_status(age):
+        return 200 if success_interval and age % success_interval == 0 else 401
+
+    runtime = open_cluster(build_shop_with_statuses(choose_status, per_second=0.2))
+    for args in ({}, {"kind": "deployment", "name": "api"}):
+        report = run_diagnosis(runtime, namespace="shop", **args)
+        assert report.verdict.state == state
+        assert ("no check finds a fault" in report.brief) is (state == "healthy")
+    brief = answered(runtime, "is api in shop ok?")["brief"]
+    assert ("No check finds a fault" in brief) is (state == "healthy")
+
+
+def test_nothing_is_claimed_of_a_time_that_was_read_only_in_excerpts(open_cluster):
+    runtime = open_cluster(build_shop_with_statuses(lambda age: 401 if age < 1200 else 200, per_second=5))
+    report = run_diagnosis(runtime, namespace="shop", kind="deployment", name="api")
+    assert report.verdict.state == "unknown"
+    assert "or earlier" in report.brief and "before that" not in report.brief

@@ -12,7 +12,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from interlock.tools.analysis.compare.headline import describe_harm
+from interlock.tools.analysis.compare.headline import describe_harm, describe_onset
 from interlock.tools.analysis.diagnose.check import Check
 from interlock.tools.analysis.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.analysis.diagnose.model import Brief, Finding, Moment, Statement
@@ -39,7 +39,7 @@ def find_worsened_work(context: DiagnosisContext) -> Iterator[Finding]:
             details=tuple(Statement(f"{harm.workload} {describe_harm(harm)}") for harm in others[:2]),
             facts={"clause": clause, "difference": strongest.kind},
             is_certain=False,
-            moments=(Moment(onset, Statement(f"The behaviour of {workload} changed")),),
+            moments=(Moment(onset, Statement(describe_onset(strongest))),),
             related=tuple(sorted({harm.workload for harm in others} - {workload})),
         )
 

@@ -42,7 +42,12 @@ from interlock.tools.analysis.diagnose.inputs.behaviour_summary import (
 )
 from interlock.tools.analysis.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.analysis.diagnose.inputs.log_activity import PROBE_REQUEST_PATTERN
-from interlock.tools.analysis.diagnose.inputs.server_failures import ServerFailures, find_server_failures
+from interlock.tools.analysis.diagnose.inputs.server_failures import (
+    FailedRequests,
+    ServerFailures,
+    find_failed_requests,
+    find_server_failures,
+)
 from interlock.tools.analysis.diagnose.log_lines import WorkloadLogLine
 from interlock.tools.sources.logs.backend import LogLine
 from interlock.tools.sources.logs.records import redact_log_lines
@@ -114,7 +119,9 @@ def compare_behaviour(diagnosis_context: DiagnosisContext, context: Context) -> 
     harmed_namespaces = {harm.workload.namespace for harm in behaviour.harms}
     other_workloads = [workload for workload in read_workloads if workload.namespace not in harmed_namespaces]
     return replace(
-        behaviour, server_failures=tuple(_iter_server_failures(diagnosis_context, other_workloads))
+        behaviour,
+        server_failures=tuple(_iter_server_failures(diagnosis_context, other_workloads)),
+        failed_requests=tuple(_iter_failed_requests(diagnosis_context, other_workloads)),
     )
 
 
@@ -152,6 +159,15 @@ def _iter_server_failures(
         lines = _list_read_lines(context, workload)
         if failures := find_server_failures(workload, lines, context.now - RECENT_WINDOW):
             yield failures
+
+
+def _iter_failed_requests(
+    context: DiagnosisContext, workloads: Sequence[ObjectRef]
+) -> Iterator[FailedRequests]:
+    for workload in iter_until_stopped(workloads):
+        lines = _list_read_lines(context, workload)
+        if failed_requests := find_failed_requests(workload, lines, context.now - RECENT_WINDOW):
+            yield failed_requests
 
 
 def _list_running_workloads(context: DiagnosisContext) -> set[ObjectRef]:

@@ -11,7 +11,7 @@ from interlock.tools.analysis.diagnose.problem import Symptom
 from interlock.tools.typed_tool import OMIT_NONE, ToolData, WholeSecondTime
 
 if TYPE_CHECKING:
-    from interlock.tools.analysis.diagnose.inputs.server_failures import ServerFailures
+    from interlock.tools.analysis.diagnose.inputs.server_failures import FailedRequests, ServerFailures
 
 _MIN_REFUSED_SHARE_RISE = 0.25
 
@@ -65,6 +65,8 @@ class Behaviour:
     coverage: BehaviourCoverage
     server_failures: tuple[ServerFailures, ...] = ()
     """The high shares of 5xx statuses in the namespaces that have none of `harms`."""
+    failed_requests: tuple[FailedRequests, ...] = ()
+    """The workloads that answered none of their recent requests with success."""
     stopped_work: StoppedWork | None = None
     """Set only if the diagnosis is about named workloads."""
 
@@ -77,7 +79,7 @@ class Behaviour:
     def harm_symptom(self) -> Symptom | None:
         """The symptom of the strongest harm."""
         if not self.harms:
-            return None
+            return Symptom.REQUEST_ERRORS if self.failed_requests else None
         return Symptom.SLOW if self.harms[0].kind == "value" else Symptom.REQUEST_ERRORS
 
 

@@ -1,6 +1,6 @@
-"""Finds a high present share of 5xx statuses in log lines. It needs no earlier lines to compare with.
+"""Finds a high present share of 5xx statuses in log lines, or requests that all fail. It needs no earlier lines.
 
-It takes over a fifth of a workload's responses, or over half of one pod's. A line is a response if it is an
+A high share takes over a fifth of a workload's responses, or over half of one pod's. A line is a response if it is an
 access log line, or has a status field and a path. Without a path, it needs an HTTP method or a word such as
 "request", and no full URL. A field named only `code` needs both a method and a path. The last
 line that Rails or Phoenix log for a request is a response too, and so is a gRPC code.
@@ -8,8 +8,8 @@ line that Rails or Phoenix log for a request is a response too, and so is a gRPC
 
 from __future__ import annotations
 
-from collections import defaultdict
-from collections.abc import Sequence
+from collections import Counter, defaultdict
+from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from datetime import datetime, timedelta
 
@@ -43,6 +43,9 @@ _MAX_BURST_FAILURES = 100
 _MAX_MISSING_FAILURES = 5
 """The failures have ended if their share predicts more than this number since the last one."""
 
+_MIN_FAILED_REQUESTS = 10
+"""An idle workload may get a few requests from a scanner, and refuse them all."""
+
 _Response = tuple[WorkloadLogLine, str]
 
 
@@ -56,6 +59,20 @@ class ServerFailures:
     response_count: int
 
 
+@dataclass(frozen=True)
+class FailedRequests:
+    """The recent requests of a workload, of which none succeeded. When that began is not known."""
+
+    workload: ObjectRef
+    request_count: int
+    usual_status: str
+
+    def describe(self) -> str:
+        """Return the failures as a sentence."""
+        requests = f"the last {self.request_count} requests that {self.workload.name} logged"
+        return f"None of {requests} succeeded; the most frequent status is {self.usual_status}."
+
+
 def find_server_failures(
     workload: ObjectRef, lines: Sequence[WorkloadLogLine], start: datetime
 ) -> ServerFailures | None:
@@ -63,7 +80,7 @@ def find_server_failures(
 
     `lines` are in time order, and were not selected by their content. Probes and metric scrapes do not count.
     """
-    responses = _list_responses(lines)
+    responses = _list_responses(lines, _is_server_fault)
     responses_by_pod: dict[str, list[_Response]] = defaultdict(list)
     for line, status in responses:
         responses_by_pod[line.pod].append((line, status))
@@ -84,11 +101,32 @@ def find_server_failures(
     return None
 
 
-def _list_responses(lines: Sequence[WorkloadLogLine]) -> list[_Response]:
+def find_failed_requests(
+    workload: ObjectRef, lines: Sequence[WorkloadLogLine], start: datetime
+) -> FailedRequests | None:
+    """Return the workload's requests since `start` if every one failed, whichever side is at fault."""
+    recent_lines = [line for line in lines if line.at and line.at >= start]
+    responses = _list_responses(recent_lines, _is_failure)
+    statuses = [status for _, status in responses]
+    if len(statuses) < _MIN_FAILED_REQUESTS or not all(map(_is_failure, statuses)):
+        return None
+    # A program may state a status only when it warns. Then any other line may stand for a success.
+    if all(line.warns for line, _ in responses) and len(responses) * 2 < len(recent_lines):
+        return None
+    usual_status, _ = Counter(statuses).most_common(1)[0]
+    return FailedRequests(workload, request_count=len(statuses), usual_status=usual_status)
+
+
+def _is_failure(status: str) -> bool:
+    """A gRPC code is a word, and all but `OK` are failures."""
+    return status >= "400" if status.isdigit() else status.lower() != "ok"
+
+
+def _list_responses(lines: Sequence[WorkloadLogLine], is_failure: Callable[[str], bool]) -> list[_Response]:
     """Return the responses that the workload gave, or none if no line can be a failure."""
     matches = list(LineBlocks([line.text for line in lines]).iter_matching_lines(STATUS_PATTERN))
     statuses = [match["status"] or match["summary_status"] or match["grpc_code"] for _, match in matches]
-    if not any(map(_is_server_fault, statuses)):
+    if not any(map(is_failure, statuses)):
         return []
     return [
         (lines[index], status)

@@ -8,7 +8,7 @@ container has not started, its pod is gone, or a previous or recorded log is mis
 
 A failing node condition that no check judges, such as `NetworkingReady=False`, prevents the all-clear too.
 Another true condition is only named. A configured dependency without a ready pod or that was not read prevents it
-as well, and so does a caller whose errors name the workload.
+as well, and so does a caller whose errors name the workload, or a workload whose recent requests have all failed.
 """
 
 from __future__ import annotations
@@ -18,7 +18,7 @@ from dataclasses import replace
 
 from interlock.core.evidence.good_news import Unproven, conclude_good_news
 from interlock.core.text.wording import capitalize_sentence, truncate_words_with_ellipsis
-from interlock.tools.analysis.compare.headline import describe_difference
+from interlock.tools.analysis.compare.headline import describe_difference, describe_onset
 from interlock.tools.analysis.compare.model import Difference
 from interlock.tools.analysis.diagnose.checks.node_pressure import PROBLEM_CONDITIONS
 from interlock.tools.analysis.diagnose.findings.phrases import quote_excerpt
@@ -59,6 +59,8 @@ def qualify_all_clear(context: DiagnosisContext, verdict: Diagnosis, neighbour_d
     behaviour = context.behaviour
     if behaviour and behaviour.harms:
         return _withdraw_all_clear(_add_change(context, verdict, behaviour.harms[0]))
+    if behaviour and behaviour.failed_requests:
+        return _withdraw_all_clear(_add_caveat(verdict, behaviour.failed_requests[0].describe()))
     if isinstance(news, Unproven):
         return _withdraw_all_clear(_add_missing_read(verdict, news))
     if conditions := list_unjudged_conditions(context, only_failing=True):
@@ -117,7 +119,7 @@ def _withdraw_all_clear(verdict: Diagnosis) -> Diagnosis:
 
 def _add_change(context: DiagnosisContext, verdict: Diagnosis, change: Difference) -> Diagnosis:
     if change.at:
-        onset = Moment(change.at, Statement(f"The behaviour of {change.workload} changed"))
+        onset = Moment(change.at, Statement(describe_onset(change)))
         timeline = sorted((*verdict.timeline, onset), key=lambda moment: moment.at)
         verdict = replace(verdict, timeline=tuple(timeline))
     return _add_caveat(verdict, describe_difference(change, context.now))

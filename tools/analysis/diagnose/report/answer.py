@@ -103,7 +103,11 @@ def build_diagnosis_result(
     brief_sentences = build_diagnosis_brief(
         problems, diagnosis_context.now, _describe_calm_state(diagnosis_context)
     )
-    if verdict.caveat:
+    behaviour = diagnosis_context.behaviour
+    has_failing_work = behaviour is not None and behaviour.harm_symptom is not None
+    if verdict.caveat and has_failing_work and not any(problem.is_ongoing for problem in problems):
+        brief_sentences = [verdict.caveat, "No check explains it."]
+    elif verdict.caveat:
         brief_sentences = [brief_sentences[0], verdict.caveat][:: -1 if verdict.doubts_only_neighbours else 1]
     elif verdict.state == "unknown" and not problems:
         brief_sentences = list(verdict.summary[:1])
@@ -111,7 +115,6 @@ def build_diagnosis_result(
     report_lines = _iter_report_lines(
         diagnosed, verdict, [*omitted_sentences, *(noise_entry.support[0].text for noise_entry in noise)]
     )
-    behaviour = diagnosis_context.behaviour
     coverage = behaviour.coverage if behaviour else None
     focus = build_timeline_focus(diagnosis_context, chains, problems)
     changes = read_change_timeline(diagnosis_context, focus) if focus and chains else None
