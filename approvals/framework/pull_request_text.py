@@ -157,7 +157,7 @@ def build_draft_description(preview: ChangePreview, redact: Callable[[str], str]
     if not preview.is_complete:
         effect_lines.append("a part of the effect could not be previewed")
     assessment = preview.complete_assessment()
-    verdict = "no harm found in the files" if preview.is_complete else "incomplete"
+    verdict = "no rule objects; read the diff" if preview.is_complete else "incomplete"
     if assessment.is_harmful:
         verdict = assessment.findings[0].level
     sections = {

@@ -95,11 +95,41 @@ def test_a_harm_needs_two_people_whatever_the_policy_says(world, forge, old_text
     assert get_need(change) == ("high", 2)
 
 
+def build_database(labels=None, **spec):
+    return build_manifest("postgresql.cnpg.io/v1", "Cluster", {"labels": labels or {}}, spec=spec)
+
+
+def build_ingress(class_name):
+    return build_manifest(
+        "networking.k8s.io/v1",
+        "Ingress",
+        spec={"ingressClassName": class_name, "rules": [{"host": "shop.test"}]},
+    )
+
+
+@pytest.mark.parametrize(
+    ("old_text", "new_text", "rules"),
+    [
+        (build_database(backup={"retentionPolicy": "30d"}), build_database(), ["not-judged"]),
+        (None, build_database(), ["not-judged"]),
+        (build_ingress("nginx"), build_ingress("edge"), ["not-judged"]),
+        (build_database({"chart": "1"}), build_database({"chart": "2"}), []),
+    ],
+    ids=["changed", "new", "class", "labels"],
+)
+def test_what_no_rule_can_rate_needs_two_people(world, forge, old_text, new_text, rules):
+    if old_text:
+        forge.push({OTHER: old_text})
+    change = request_draft(world, forge, {OTHER: new_text})
+    assert [harm.rule for harm in list_harms(change)] == rules
+    assert get_need(change) == (("high", 2) if rules else ("medium", 1))
+
+
 def test_a_harmless_draft_needs_one_person_and_its_text_says_so(world, forge):
     change = request_draft(world, forge, {FILE: SCALED})
     assert get_need(change) == ("medium", 1)
     world.carry_out(change)
-    assert "no harm found" in forge.pulls[0].text.splitlines()[0]
+    assert "no rule objects" in forge.pulls[0].text.splitlines()[0]
 
 
 @pytest.mark.parametrize("kind", KINDS)

@@ -128,7 +128,7 @@ def _build_assessed_preview(
                 "key": redact(format_placeholders(finding.key)),
             }
         )
-        for finding in assessed_units.assessment.findings
+        for finding in (*assessed_units.assessment.findings, *assessed_units.unrated_findings)
     )
     namespaces = {*assessed_units.assessment.namespaces, *collect_unrendered_namespaces(comparison)}
     assessment = ChangeAssessment.from_findings(findings, namespaces)

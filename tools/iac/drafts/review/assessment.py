@@ -38,6 +38,7 @@ from interlock.tools.iac.drafts.review.rendered_objects import (
 from interlock.tools.iac.drafts.review.terraform import list_terraform_findings
 from interlock.tools.iac.drafts.review.terraform_code import iter_code_findings
 from interlock.tools.iac.drafts.review.unfilled_variables import check_unfilled_variables
+from interlock.tools.iac.drafts.review.unrated_objects import iter_unrated_findings
 from interlock.tools.iac.rendering.basis.unknowns import (
     COMPUTED,
     UNKNOWN_HASH_SUFFIX,
@@ -65,6 +66,8 @@ class AssessedUnits:
     assessment: ChangeAssessment
     gaps: tuple[str, ...]
     undefined_kinds: frozenset[str] = frozenset()
+    unrated_findings: tuple[ChangeFinding, ...] = ()
+    """What no rule can rate. It raises the quorum of a draft, and is no part of a review."""
 
 
 def assess_units_offline(units: Sequence[UnitComparison], namespace: str = "") -> AssessedUnits:
@@ -84,7 +87,15 @@ def assess_units_offline(units: Sequence[UnitComparison], namespace: str = "") -
     own_harms = ChangeAssessment.from_findings(
         harm for change in changes for harm in _iter_own_objects(change)
     )
-    return replace(assessed_units, assessment=assessed_units.assessment + own_harms)
+    assessment = assessed_units.assessment + own_harms
+    harmed_objects = {(harm.environment, harm.subject) for harm in assessment.findings if harm.is_harm}
+    unrated_findings = tuple(
+        finding
+        for change in changes
+        for finding in iter_unrated_findings(change)
+        if (finding.environment, finding.subject) not in harmed_objects
+    )
+    return replace(assessed_units, assessment=assessment, unrated_findings=unrated_findings)
 
 
 def assess_units(
