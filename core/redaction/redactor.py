@@ -390,6 +390,11 @@ class Redactor:
     ) -> list[str]:
         text = _TEXT_SEPARATOR.join(cells)
         raw = text.encode()
+        # A counted value keeps its first kind, which should be that of its column and not `copy`.
+        if isinstance(self._markers, AttachmentMarkers):
+            self._build_markers_for_matches(
+                raw, merge_overlapping_matches(known_matches), [self._own_secrets_pattern]
+            )
         _, cell_matches = self._redact_until_stable(text, copy_values)
         matches = merge_overlapping_matches([*known_matches, *_convert_to_byte_matches(text, cell_matches)])
         marker_texts = self._build_markers_for_matches(raw, matches, [self._own_secrets_pattern])

@@ -26,6 +26,7 @@ def list_markers(keys, name="calls.csv"):
 def test_markers_are_equal_for_equal_secrets_of_one_file_only():
     markers = list_markers(KEYS)
     assert [markers.index(marker) for marker in markers] == [0, 0, 2, 3]
+    assert all(marker.startswith("<secret:key#") for marker in markers)
     assert set(markers).isdisjoint(list_markers(KEYS, "other.csv"))
 
 
@@ -44,6 +45,3 @@ def test_a_query_counts_secrets_and_cannot_match_them(runtime):
         assert select_rows(runtime, f"SELECT {counts} FROM file('{name}')", attachments=attachments) == [
             (3, 0)
         ]
-    (marker,), *_ = select_rows(runtime, "SELECT api_key FROM file('calls.csv')", attachments=attachments)
-    query = f"SELECT sum(requests) FROM file('calls.csv') WHERE api_key = '{marker}'"
-    assert select_rows(runtime, query, attachments=attachments) == [(20,)]

@@ -64,6 +64,7 @@ def prometheus(tmp_path_factory):
         encode_series(f"{REQUESTS}_count", encode_float_sample, "both"),
         encode_series(f"{REQUESTS}_count", encode_float_sample, "web"),
         encode_series(f"{REQUESTS}_count", encode_float_sample, "gone", silent_minutes=15),
+        encode_series("http_requests_total", encode_float_sample, "legacy"),
         encode_series("login_seconds", encode_histogram_sample, "cart", password=PASSWORD),
         encode_series("logins_total", encode_float_sample, "cart", password=PASSWORD),
     ]
@@ -101,6 +102,7 @@ def test_the_usual_questions_read_both_forms_and_count_none_twice(ask, question,
     latest_values = {row["labels"]["service"]: row["points"][-1][1] for row in evidence.data["series"]}
     assert latest_values == pytest.approx(values, rel=0.02)
     assert any("gone (until" in limit for limit in evidence.limits) == (question != "latency")
+    assert any("the application" in limit for limit in evidence.limits) == (question != "latency")
 
 
 @pytest.mark.parametrize("minutes", [0, 10])

@@ -154,7 +154,11 @@ def fetch_measurement(
                 for lookback in (_DAY, _WEEK)
             ]
             ended_series = [series for series in answer.series if series.points[-1][0] < freshness_cutoff]
-            other_measures = [other for other, _ in available_measures if other.exporter != measure.exporter]
+            other_measures = [
+                other
+                for other, _ in available_measures
+                if other.exporter != measure.exporter and other.unit == measure.unit
+            ]
             return Measurement(
                 measure=measure,
                 label_scheme=label_scheme,
@@ -175,7 +179,7 @@ def _describe_unread_exporters(subject: Subject, measures: Sequence[Measure]) ->
     """An overview reads one exporter, so it lacks the workloads that only another one measures."""
     if measures and not subject.name:
         exporters = format_name_list(list(dict.fromkeys(measure.exporter for measure in measures)))
-        yield f"workloads that only {exporters} measures are not in this list; ask for one by its name"
+        yield f"the metrics of {exporters} were not read, so this list can lack workloads; ask for one by its name"
 
 
 def _find_highest_latest_value(series: Sequence[Series]) -> float | None:
