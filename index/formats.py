@@ -86,6 +86,11 @@ def select_kind_and_splitter(path: str) -> tuple[ContentKind, Splitter]:
     return _KIND_AND_SPLITTER_BY_SUFFIX.get(PurePosixPath(name).suffix, ("iac", plain.split_plain_text))
 
 
+def is_converted_format(path: str) -> bool:
+    """Return whether a file's text differs from its bytes, as that of a PDF does."""
+    return path.lower().endswith(tuple(_READER_AND_LIMIT_BY_SUFFIX))
+
+
 def select_file_reader(path: str) -> tuple[Reader, int]:
     """Return the function that converts a file to text, and the maximum size of the file in bytes."""
     return _READER_AND_LIMIT_BY_SUFFIX.get(

@@ -124,6 +124,18 @@ class SensitiveNames(Marks):
         )
         return {literal[1:-1] for literal in map(read_node_text, nodes) if literal.startswith('"')}
 
+    def iter_named_values(self) -> Iterator[tuple[str, str]]:
+        """Yield each string and heredoc that is assigned to one of these names, after that name."""
+        for path, file in self._parsed_files:
+            for module, name, expression in _iter_assignments(path, file):
+                if not self.has_name(module, name, dirname(path)):
+                    continue
+                for literal in map(read_node_text, _iter_literals(expression)):
+                    if literal.startswith("<<"):
+                        yield name, literal.partition("\n")[2].rpartition("\n")[0]
+                    else:
+                        yield name, literal.strip('"')
+
 
 def hide_sensitive_values(
     path: str, content: bytes, marks: Marks, build_marker: Callable[[str], str]

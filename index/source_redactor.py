@@ -1,6 +1,6 @@
-"""Adds to the redactor the names that the Terraform code of one source marks as sensitive.
+"""Adds to the redactor what the files of one source declare as secret.
 
-Threat: a value under an ordinary name passes the redactor, because its mark stands in another file.
+Threat: a value under an ordinary name passes the redactor, because its declaration stands in another file.
 Mechanism: every reader of a source passes a `SourceRedactor` to `extract_redacted_lines`. The value becomes a
 marker, so searches, evaluations and drafts treat it like any other secret.
 
@@ -11,16 +11,24 @@ from __future__ import annotations
 
 import hashlib
 import re
-from collections.abc import Callable, Iterable
+import threading
+from collections.abc import Iterable, Iterator
 from dataclasses import replace
 from functools import cached_property, lru_cache
 from pathlib import Path
 
 from interlock.core.formats.file_tree import Files
+from interlock.core.formats.secret_files import find_file_refusal_reason
 from interlock.core.redaction.guards import is_password_looking
 from interlock.index.chunks import RedactText
-from interlock.index.folder import SourceFile, read_file_bytes, walk_source_files
-from interlock.index.formats import MAX_FILE_BYTES
+from interlock.index.declared_secrets import (
+    DECLARING_SUFFIXES,
+    DeclaredSecrets,
+    collect_marked_values,
+    read_declared_secrets,
+)
+from interlock.index.folder import MAX_FILES, SourceFile, read_file_bytes
+from interlock.index.formats import MAX_FILE_BYTES, is_converted_format
 from interlock.index.sensitive_values import TERRAFORM_SUFFIXES, Marks, SensitiveNames, hide_sensitive_values
 
 SENSITIVE_MARKER = "<secret:sensitive>"
@@ -28,33 +36,48 @@ _LINE_START_PATTERN = re.compile(r'\s*+(?:[\w-]++ ++= ++|\w++(?: "[\w-]++")*+ \{
 
 
 class SourceRedactor:
-    """Redacts any text as `redact` does. It reads the source's marks at the first Terraform file."""
+    """Redacts any text as `redact` does, and hides the declared values in it.
 
-    def __init__(self, redact: RedactText, root: Path, is_included: Callable[[str], bool]) -> None:
+    `files` are all files of the source, below the resolved `root`. They are listed and read at the first use.
+    """
+
+    def __init__(self, redact: RedactText, root: Path, files: Iterable[SourceFile]) -> None:
         self._redact = redact
         self._root = root
-        self._is_included = is_included
+        self._files = files
+        self._listing_lock = threading.Lock()
         self.past_values: list[str] = []
         """What the marks of the history cover, the longest first. An older commit can have it under no name."""
 
     def __call__(self, text: str) -> str:
-        return self._redact(text)
+        return self._hide_copies(self._redact(text))
 
     @cached_property
     def marks(self) -> SensitiveNames:
         """Today's marks. A reader of the history adds those of earlier commits."""
-        root = self._root.resolve()
-        files = walk_source_files(root, [], self._is_included)
-        terraform_files = tuple(file for file in files if file.path.endswith(TERRAFORM_SUFFIXES))
-        return SensitiveNames(_read_sensitive_names(root, terraform_files))
+        marks, _ = _read_terraform_marks(self._root, _select_terraform_files(self._list_files()))
+        return SensitiveNames(marks)
+
+    @cached_property
+    def declared_secrets(self) -> DeclaredSecrets:
+        """Today's secrets. A reader of the history adds those of earlier commits."""
+        return _read_source_secrets(self._root, self._list_files())
 
     def add_past_files(self, files: Files) -> None:
         self.marks.add_files(files)
         values = filter(is_password_looking, self.marks.collect_values())
         self.past_values = sorted(values, key=lambda value: (-len(value), value))
+        self.add_past_secrets(collect_marked_values(self.marks))
+
+    def add_past_secrets(self, secrets: DeclaredSecrets) -> None:
+        all_secrets = DeclaredSecrets.from_parts([self.declared_secrets, secrets])
+        if all_secrets != self.declared_secrets:  # or else keep its compiled patterns
+            self.declared_secrets = all_secrets
 
     def hide_values(self, path: str, text: str) -> str:
-        """Of a file that may hold such a value and cannot be parsed, keep only the keys and the blocks."""
+        """Of a file that may hold a sensitive value and cannot be parsed, keep only the keys and the blocks."""
+        text = self.declared_secrets.hide_file(path, text)
+        text = self._hide_copies(text)
         if not path.endswith(TERRAFORM_SUFFIXES):
             return text
         for value in self.past_values:
@@ -66,20 +89,37 @@ class SourceRedactor:
 
     def hash_file(self, path: str, content: bytes) -> str:
         """Return a digest of all that decides the redacted text, except the redactor's rules."""
-        facts = self.marks.list_facts() if path.endswith(TERRAFORM_SUFFIXES) else []
+        secrets = self.declared_secrets
+        facts: list[object] = [path in secrets.file_paths, path in secrets.env_paths]
+        if path.endswith(TERRAFORM_SUFFIXES):
+            facts.append(self.marks.list_facts())
+        if is_converted_format(path) or b"\0" in content:  # the bytes of a PDF or of UTF-16 show no copy
+            facts.append(secrets.digest)
+        else:
+            facts.append(secrets.find_copies(content))
         return hashlib.sha256(repr(facts).encode() + content).hexdigest()
 
+    def iter_stamped_files(self) -> Iterator[SourceFile]:
+        """Yield the source's files. Each looks changed when another one may have declared a secret of it."""
+        files = self._list_files()
+        secrets_stamp = int.from_bytes(self.declared_secrets.digest[:7])
+        terraform_digest = hashlib.sha256(repr(_select_terraform_files(files)).encode()).digest()
+        for file in files:
+            modified_at, changed_at, size = file.change_stamp
+            changed_at ^= secrets_stamp
+            if file.path.endswith(TERRAFORM_SUFFIXES):
+                changed_at ^= int.from_bytes(terraform_digest[:7])
+            yield replace(file, change_stamp=(modified_at, changed_at, size))
 
-def join_terraform_stamps(files: Iterable[SourceFile]) -> list[SourceFile]:
-    """Make each Terraform file look changed when any has, because that one may have got a mark."""
-    all_files = list(files)
-    terraform_files = [file for file in all_files if file.path.endswith(TERRAFORM_SUFFIXES)]
-    digest = hashlib.sha256(repr(terraform_files).encode()).digest()
-    stamp = (int.from_bytes(digest[:7]), 0, 0)
-    return [
-        replace(file, change_stamp=stamp) if file.path.endswith(TERRAFORM_SUFFIXES) else file
-        for file in all_files
-    ]
+    def _list_files(self) -> tuple[SourceFile, ...]:
+        with self._listing_lock:  # renderers redact in threads, and a walk can be consumed only once
+            self._files = tuple(self._files)
+            return self._files
+
+    def _hide_copies(self, text: str) -> str:
+        for spelling in self.declared_secrets.find_copies(text.encode(errors="replace")):
+            text = text.replace(spelling, SENSITIVE_MARKER)
+        return text
 
 
 def _hide_rest_of_line(line: str) -> str:
@@ -89,9 +129,34 @@ def _hide_rest_of_line(line: str) -> str:
     return start + SENSITIVE_MARKER if has_value else line
 
 
+def _select_terraform_files(files: Iterable[SourceFile]) -> tuple[SourceFile, ...]:
+    return tuple(file for file in files if file.path.endswith(TERRAFORM_SUFFIXES))
+
+
 @lru_cache(maxsize=32)
-def _read_sensitive_names(root: Path, files: tuple[SourceFile, ...]) -> Marks:
-    contents = {file.path: read_file_bytes(root, file, MAX_FILE_BYTES) for file in files}
+def _read_terraform_marks(root: Path, files: tuple[SourceFile, ...]) -> tuple[Marks, DeclaredSecrets]:
     marks = SensitiveNames()
-    marks.add_files({path: content for path, content in contents.items() if isinstance(content, bytes)})
-    return Marks(marks.names, marks.declared_names)
+    marks.add_files({file.path: _read_content(root, file) for file in files})
+    return Marks(marks.names, marks.declared_names), collect_marked_values(marks)
+
+
+@lru_cache(maxsize=8)
+def _read_source_secrets(root: Path, files: tuple[SourceFile, ...]) -> DeclaredSecrets:
+    _, marked_values = _read_terraform_marks(root, _select_terraform_files(files))
+    parts = [_read_file_secrets(root, file) for file in files if file.path.endswith(DECLARING_SUFFIXES)]
+    secrets = DeclaredSecrets.from_parts([marked_values, *parts])
+    secret_files = (file for file in files if secrets.has_file(file.path))
+    return secrets.add_file_values({file.path: _read_content(root, file) for file in secret_files})
+
+
+@lru_cache(maxsize=2 * MAX_FILES)
+def _read_file_secrets(root: Path, file: SourceFile) -> DeclaredSecrets:
+    return read_declared_secrets(file.path, _read_content(root, file))
+
+
+def _read_content(root: Path, file: SourceFile) -> bytes:
+    """What is refused or unreadable declares nothing. The file's own reader says why."""
+    if find_file_refusal_reason(file.path):
+        return b""
+    content = read_file_bytes(root, file, MAX_FILE_BYTES)
+    return content if isinstance(content, bytes) else b""

@@ -29,7 +29,7 @@ JsonPath = tuple[str | int, ...]
 _MAX_NESTING_DEPTH = 3
 _TERRAFORM_KEYWORDS = ('resource "', "set_sensitive", "_wo ")
 _DECLARATION_KEYWORDS = ("ata:", "secretGenerator:", ": [", *_TERRAFORM_KEYWORDS)
-"""`_find_declared_secrets` finds nothing in a text without one of these."""
+"""`find_declared_secrets` finds nothing in a text without one of these."""
 
 
 @dataclass(slots=True)
@@ -45,7 +45,7 @@ def find_structural_secrets_in_text(text: str) -> StructuralSecrets:
     secrets = StructuralSecrets()
     if not _compile_keyword_pattern().search(text.encode(errors="replace")):
         return secrets
-    for start, end, kind in _find_declared_secrets(text):
+    for start, end, kind in find_declared_secrets(text):
         _record_structural_secret(
             secrets, text[start:end], SecretMatch(start, end, kind, RANK_STRUCTURE), strict=True
         )
@@ -63,7 +63,7 @@ def _compile_keyword_pattern() -> BytePattern:
     return compile_re2_pattern(build_literals_pattern([*_DECLARATION_KEYWORDS, *shape_keywords]))
 
 
-def _find_declared_secrets(text: str) -> Iterator[tuple[int, int, str]]:
+def find_declared_secrets(text: str) -> Iterator[tuple[int, int, str]]:
     """Yield (start, end, marker kind) for the values that YAML or Terraform code declares as secrets."""
     yield from find_yaml_secret_values(text)
     spans: list[tuple[int, int, str]] = []

@@ -28,7 +28,7 @@ from interlock.index.code import documents, kube, pipelines, terraform
 from interlock.index.code.cache_file import read_cache_json, write_cache_json
 from interlock.index.code.model import CodeAttribute, CodeBlock, ParsedFile, Ref
 from interlock.index.folder import SourceFile
-from interlock.index.source_redactor import SourceRedactor, join_terraform_stamps
+from interlock.index.source_redactor import SourceRedactor
 from interlock.index.store.redactor_folders import PUBLIC_RULES_ID, locate_redactor_folder
 from interlock.index.store.schema import hash_indexing_code
 
@@ -161,10 +161,10 @@ class CodeReader:
             previous_files = _load_parse_cache(cache_file) if cache_file else {}
         redact = str if folder.is_public else self._redact
         is_included = build_path_filter(folder.include, folder.exclude)
-        redactor = SourceRedactor(redact, root, is_included)
+        redactor = SourceRedactor(redact, root, folders.walk_source_files(root, [], is_included))
         cached_files = {
             code_file.path: self._parse_file_if_changed(root, code_file, previous_files, redactor)
-            for code_file in _iter_code_files(root, is_included)
+            for code_file in _iter_code_files(redactor.iter_stamped_files())
         }
         has_changed = cached_files != previous_files
         if cache_file and has_changed:
@@ -201,8 +201,8 @@ class CodeReader:
         return Codebase(files, roots)
 
 
-def _iter_code_files(root: Path, is_included: Callable[[str], bool]) -> Iterator[SourceFile]:
-    for file in join_terraform_stamps(folders.walk_source_files(root, [], is_included)):
+def _iter_code_files(files: Iterable[SourceFile]) -> Iterator[SourceFile]:
+    for file in files:
         if select_parser_for_path(file.path) and not find_file_refusal_reason(file.path):
             yield file
 

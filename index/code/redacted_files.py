@@ -57,7 +57,7 @@ class RedactedFileCache:
             warnings: list[FileWarning] = []
             files = list(walk_source_files(root, warnings, is_included))
             if (files, warnings) != self._scan:
-                redactor = SourceRedactor(self._redact, root, is_included)
+                redactor = SourceRedactor(self._redact, root, files)
                 self._snapshot = self._build_snapshot(root, files, warnings, redactor)
                 self._scan = (files, warnings)
             self._scanned_root = root
@@ -98,7 +98,7 @@ class RedactedFileCache:
             return content
         # The suffixes select the reader, and tell Terraform's JSON from other JSON.
         suffixes = Path(file.path).suffixes[-2:]
-        settings = f"{hash_indexing_code()}\0{self._rules_id}\0{suffixes}\0"
+        settings = f"{hash_indexing_code()}\n{self._rules_id}\n{suffixes}\n"
         digest = redactor.hash_file(file.path, settings.encode() + content)
         if digest in texts_by_digest:
             return texts_by_digest[digest]

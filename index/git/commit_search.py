@@ -129,6 +129,7 @@ class CommitSearch:
 
         `is_proposed` says that Git chose the files by their raw content.
         """
+        self._versions.add_declarations(revision.sha, revision.parent)
         revision = self._redact_revision(revision)
         for change in revision.changes:
             self._versions.add_marks(change.path, revision.sha, revision.parent)
@@ -177,6 +178,7 @@ class CommitSearch:
             if revision.changes and not (commit_filter.text or commit_filter.message or commit_filter.author):
                 self.hidden_count += 1
             return None
+        self._versions.add_declarations(revision.sha, revision.parent)
         for words, field_text in (
             (commit_filter.message, revision.message),
             # Git has matched the author's address, which is never shown.

@@ -7,12 +7,13 @@ Mechanism: both versions are redacted whole, and the difference is taken between
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Callable, Iterable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from difflib import SequenceMatcher
 from posixpath import basename, dirname, join
 
 from interlock.core.formats.secret_files import find_file_refusal_reason
 from interlock.index.chunks import FileWarning, RedactText
+from interlock.index.declared_secrets import DECLARING_SUFFIXES, DeclaredSecrets, read_declared_secrets
 from interlock.index.formats import MAX_FILE_BYTES
 from interlock.index.git.history import Line
 from interlock.index.git.repository import Repository
@@ -24,6 +25,9 @@ from interlock.index.sources import extract_redacted_lines
 
 _MAX_COMPARED_LINE_PAIRS = 50_000_000
 _PREFETCHED_FILES = 16
+_MAX_KEPT_LISTINGS = 16
+_Version = tuple[str, str]
+"""A path and a blob."""
 
 
 class RedactedVersions:
@@ -34,17 +38,21 @@ class RedactedVersions:
         self._redact = redact
         self._is_visible = is_visible
         self._scanned_commits = {""}
-        self._scanned_versions: set[tuple[str, str]] = set()
+        self._scanned_versions: set[_Version] = set()
+        self._versions_by_commit: dict[str, set[_Version]] = {}
+        self._declaring_commits = {""}
+        self._declaring_versions: set[_Version] = set()
+        self._secret_versions: set[_Version] = set()
         self._contents: dict[str, bytes | None] = {}
         self._lines: dict[tuple[str, str], list[str] | None] = {}
 
     def add_marks(self, path: str, *commits: str) -> None:
         """Before a file is read at these commits, learn which values were sensitive there or at any time since."""
+        self.add_declarations(*commits)
         if not path.endswith(TERRAFORM_SUFFIXES):
             return
         for commit in set(commits) - self._scanned_commits:
-            entries = list_tree_entries(self._repository, commit)
-            self._scan_versions((name, entry.blob) for name, entry in entries.items())
+            self._scan_versions(self._list_versions(commit))
             self.add_later_marks(commit)
             self._scanned_commits.add(commit)
 
@@ -52,18 +60,61 @@ class RedactedVersions:
         changes = list_later_changes(self._repository, commit, [self._repository.commit, *other_tips])
         self._scan_versions((change.path, change.blob) for change in changes if change.blob)
 
-    def _scan_versions(self, paths_and_blobs: Iterable[tuple[str, str]]) -> None:
-        versions = {
+    def add_declarations(self, *commits: str) -> None:
+        """Learn what these commits and the newest one declare as secret. It may be in any file or message."""
+        new_commits = {self._repository.commit, *commits} - self._declaring_commits
+        if not (new_commits and isinstance(self._redact, SourceRedactor)):
+            return
+        versions = {version for commit in new_commits for version in self._list_versions(commit)}
+        declaring_versions = {(path, blob) for path, blob in versions if path.endswith(DECLARING_SUFFIXES)}
+        contents = self._read_versions(declaring_versions - self._declaring_versions)
+        parts = [read_declared_secrets(path, content) for (path, _), content in contents.items()]
+        secrets = DeclaredSecrets.from_parts([self._redact.declared_secrets, *parts])
+        secret_versions = {(path, blob) for path, blob in versions if secrets.has_file(path)}
+        for (path, _), content in self._read_versions(secret_versions - self._secret_versions).items():
+            secrets = secrets.add_file_values({path: content})
+        self._redact.add_past_secrets(secrets)
+        # Terraform's marks cost the most to follow, and the redactor has those of today's files.
+        past_versions = contents.keys() - self._list_versions(self._repository.commit)
+        self._add_terraform_files({version: contents[version] for version in past_versions})
+        self._declaring_commits |= new_commits
+        self._declaring_versions |= declaring_versions
+        self._secret_versions |= secret_versions
+        self._lines.clear()
+
+    def _list_versions(self, commit: str) -> set[_Version]:
+        if commit not in self._versions_by_commit:
+            entries = list_tree_entries(self._repository, commit)
+            if len(self._versions_by_commit) == _MAX_KEPT_LISTINGS:
+                self._versions_by_commit.clear()
+            self._versions_by_commit[commit] = {(path, entry.blob) for path, entry in entries.items()}
+        return self._versions_by_commit[commit]
+
+    def _read_versions(self, versions: Iterable[_Version]) -> dict[_Version, bytes]:
+        readable_versions = [
             (path, blob)
-            for path, blob in set(paths_and_blobs) - self._scanned_versions
-            if path.endswith(TERRAFORM_SUFFIXES) and self._is_visible(path)
-        }
+            for path, blob in versions
+            if self._is_visible(path) and not find_file_refusal_reason(path)
+        ]
+        contents = read_blobs(
+            self._repository, sorted({blob for _, blob in readable_versions}), MAX_FILE_BYTES
+        )
+        return {(path, blob): contents.get(blob, b"") for path, blob in readable_versions}
+
+    def _scan_versions(self, versions: Iterable[_Version]) -> None:
+        new_versions = set(versions) - self._scanned_versions
+        terraform_versions = (
+            (path, blob) for path, blob in new_versions if path.endswith(TERRAFORM_SUFFIXES)
+        )
+        self._add_terraform_files(self._read_versions(terraform_versions))
+
+    def _add_terraform_files(self, contents: Mapping[_Version, bytes]) -> None:
+        versions = {(path, blob) for path, blob in contents if path.endswith(TERRAFORM_SUFFIXES)}
         if not (versions and isinstance(self._redact, SourceRedactor)):
             return
-        contents = read_blobs(self._repository, sorted({blob for _, blob in versions}), MAX_FILE_BYTES)
         # A name with the blob in it keeps the versions of one file apart.
         self._redact.add_past_files(
-            {join(dirname(path), blob + basename(path)): contents.get(blob, b"") for path, blob in versions}
+            {join(dirname(path), blob + basename(path)): contents[path, blob] for path, blob in versions}
         )
         self._scanned_versions |= versions
         self._lines.clear()

@@ -18,7 +18,7 @@ from interlock.index import folder, sources
 from interlock.index.chunks import ContentKind, FileWarning, RedactText
 from interlock.index.folder import SourceFile
 from interlock.index.ranking import analysis
-from interlock.index.source_redactor import SourceRedactor, join_terraform_stamps
+from interlock.index.source_redactor import SourceRedactor
 from interlock.index.store.index_db import IndexDb
 from interlock.index.store.indexed_file import IndexedFile
 
@@ -93,10 +93,12 @@ def sync_index_with_source(index_db: IndexDb, job: SyncJob) -> SyncCounts:
 def _sync_changed_files(index_db: IndexDb, job: SyncJob) -> SyncCounts:
     notes: list[FileWarning] = []
     stored_stamps = index_db.read_file_stamps()
-    source_files, refusal_warnings = sources.exclude_files_with_secret_names(
-        join_terraform_stamps(folder.walk_source_files(job.root, notes, job.should_index)), job.redact
+    redactor = SourceRedactor(
+        job.redact, job.root, folder.walk_source_files(job.root, notes, job.should_index)
     )
-    redactor = SourceRedactor(job.redact, job.root, job.should_index)
+    source_files, refusal_warnings = sources.exclude_files_with_secret_names(
+        list(redactor.iter_stamped_files()), job.redact
+    )
     notes += refusal_warnings
     counts, batch = SyncCounts(), _FileBatch()
     stamps = {path: stamp for path, (stamp, _) in stored_stamps.items()}

@@ -71,10 +71,12 @@ class KnowledgeSource:
         return build_path_filter(self.include, self.exclude)
 
     def build_redactor(self, redact: RedactText) -> SourceRedactor:
-        """Return a redactor for one call that also hides the source's sensitive Terraform values."""
+        """Return a redactor for one call that also hides what the source declares as secret."""
+        from interlock.index.folder import walk_source_files
         from interlock.index.source_redactor import SourceRedactor
 
-        return SourceRedactor(redact, self.path, self.wanted)
+        root = self.path.resolve()
+        return SourceRedactor(redact, root, walk_source_files(root, [], self.wanted))
 
     def holds(self, path: str) -> bool:
         """Return whether no exclude pattern covers this file or folder. Include patterns are ignored.

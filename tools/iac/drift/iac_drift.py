@@ -130,7 +130,10 @@ def _load_declared_manifests(
         )
         try:
             source_objects = load_declared_objects(
-                named, request, library.means.clean, library.open_evaluation_setup()
+                named,
+                request,
+                named.source.build_redactor(library.means.clean),
+                library.open_evaluation_setup(),
             )
         except NotFound as error:
             not_found_error = error

@@ -103,7 +103,8 @@ class IacHistory(Tool[IacHistoryArgs]):
             )
             if merge := merges.get(entry.sha):
                 entry.merged_at = format_time(merge.when)
-                entry.merge_subject = merge.subject
+                redact = location.named.source.build_redactor(library.means.clean)
+                entry.merge_subject = redact(merge.subject)
                 related_shas = [sha for sha in merge.shas if sha not in listed_shas]
                 listed_shas.update(related_shas)
                 room = _MAX_RELATED_COMMITS - sum(len(earlier.related) for earlier in report.commits)
@@ -150,9 +151,10 @@ def _add_related_commits(
 
     if len(shas) > _MAX_READ_RELATED_COMMITS:  # a release branch, whose commits share no reason
         return
+    redact = location.named.source.build_redactor(library.means.clean)
     with suppress(NotServed, Unreachable):
         messages = {
-            revision.sha: library.means.clean(revision.message)
+            revision.sha: redact(revision.message)
             for revision in read_revisions(location.repository, shas, ())
             if any(location.is_visible(change.path) for change in revision.changes)
         }

@@ -239,11 +239,12 @@ def _add_blame(library: KnowledgeBase, file: _OpenFile, text: FileText, limits: 
     except InterlockError as error:
         limits.append(f"no blame for {text.path}: {error.message}")
         return
+    redact = location.named.source.build_redactor(library.means.clean)
     for sha, numbers in groupby(sorted(shas), shas.__getitem__):
         description = sha[:12]
         commit = commits.pop(sha, None)
         if commit and any(location.is_visible(change.path) for change in commit.changes):
-            subject = library.means.clean(commit.message).partition("\n")[0]
+            subject = redact(commit.message).partition("\n")[0]
             description += f" {commit.when.date()} {commit.author}: {subject}"
         text.blame.append((next(numbers), description))
 

@@ -51,7 +51,7 @@ def read_runbook_folders(
             if sources.is_page(file.path, (), source.kind)
             or file.path.lower().endswith((*_RULE_SUFFIXES, *delimited.SUFFIXES))
         ]
-        for path, lines in _iter_redacted_files(root, candidate_files, clean, notes):
+        for path, lines in _iter_redacted_files(root, candidate_files, source.build_redactor(clean), notes):
             if sources.is_page(path, lines, source.kind):
                 pages.append(parse_runbook_page(root, path, lines))
             if path.lower().endswith(_RULE_SUFFIXES):

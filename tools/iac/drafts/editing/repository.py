@@ -20,7 +20,6 @@ from interlock.index.git import repository_of
 from interlock.index.git.forge_links import find_local_clone
 from interlock.index.git.revisions import read_blobs
 from interlock.index.ignored_paths import IgnoredPaths
-from interlock.index.sensitive_values import TERRAFORM_SUFFIXES
 from interlock.index.source_redactor import SENSITIVE_MARKER
 from interlock.tools.iac.drafts.editing.files import redact_file
 from interlock.tools.iac.drafts.editing.view import FileView
@@ -73,7 +72,7 @@ class DraftRepository:
         return {
             path: redact_file(real_path, (root / real_path).read_bytes(), self.redact)
             for path, real_path in self.tree.source_paths.items()
-            if path.endswith(TERRAFORM_SUFFIXES) and marker in self.texts[real_path]
+            if marker in self.texts[real_path]
         }
 
     def list_working_paths(self) -> list[str]:

@@ -83,7 +83,7 @@ def read_reverted_message(repository: DraftRepository, name: str) -> str:
     paths = [path for change in revision.changes for path in (change.old_path, change.path) if path]
     if not paths or any(map(repository.is_hidden, paths)):
         return ""
-    return repository.redact(revision.message)
+    return repository.redact_source(revision.message)
 
 
 def _revert_mode(builder: DraftBuilder, path: str, change: FileChange) -> None:

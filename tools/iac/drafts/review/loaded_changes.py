@@ -16,6 +16,7 @@ from interlock.index.ignored_paths import IgnoredPaths
 from interlock.tools.iac.drafts.editing.files import ChangedFile, redact_file
 from interlock.tools.iac.drafts.editing.repository import DraftRepository
 from interlock.tools.iac.drafts.preview import TreeComparison
+from interlock.tools.iac.drafts.review.declared_copies import hide_declared_copies
 from interlock.tools.iac.drafts.review.ranges import CommitRange, require_git
 from interlock.tools.iac.drafts.review.sensitive_values import SensitiveValues, hide_later_marked_values
 from interlock.tools.iac.drafts.review.trees import ChangedTrees, read_changed_trees
@@ -39,7 +40,8 @@ class LoadedChange:
         self.library = library
         self.repository = repository
         self._real_trees = read_changed_trees(repository, require_git(repository), commits)
-        self.trees = hide_later_marked_values(self._real_trees, repository, commits)
+        marked_trees = hide_later_marked_values(self._real_trees, repository, commits)
+        self.trees = hide_declared_copies(marked_trees, repository)
         checkout = repository.named.read_checkout(repository.name)
         self._checkout = checkout.settle_branch(self.trees.before, commits.base_name)
         self.ignored_inputs = {} if commits.head else self._read_ignored_inputs()

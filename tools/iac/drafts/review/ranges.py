@@ -126,7 +126,7 @@ def _find_forge(clone_url: str, context: Context) -> Forge | None:
 def read_author_claim(repository: DraftRepository, commits: CommitRange) -> str:
     """Return the redacted description, or the messages of the newest commits that change a shared file."""
     if commits.description:
-        return repository.redact(commits.description)
+        return repository.redact_source(commits.description)
     git = require_git(repository)
     options = [f"--max-count={_MAX_MESSAGES}", "--no-merges", f"{commits.base}..{commits.head or git.commit}"]
     try:
@@ -134,7 +134,7 @@ def read_author_claim(repository: DraftRepository, commits: CommitRange) -> str:
     except NotServed:  # a partial clone may lack the trees between the two ends
         return "(the commit messages could not be read)"
     return "\n\n".join(
-        repository.redact(revision.message)
+        repository.redact_source(revision.message)
         for revision in revisions
         if not all(repository.is_hidden(file.path) for file in revision.changes)
     )

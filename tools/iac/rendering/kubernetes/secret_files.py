@@ -8,14 +8,12 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator
 from contextlib import suppress
-from posixpath import basename, dirname, join, normpath
-
-import yaml
+from posixpath import basename, dirname
 
 from interlock.core.errors import BadInput
 from interlock.core.formats.deployment_files import KUSTOMIZATION_FILE_NAMES
 from interlock.core.formats.file_tree import Files, skim_file
-from interlock.core.formats.json_view import JsonView
+from interlock.core.formats.secret_generators import GENERATOR_FILE_SUFFIXES, read_generator_sources
 from interlock.tools.iac.rendering.basis.layers import read_yaml_layer
 from interlock.tools.iac.rendering.basis.unknowns import build_placeholder
 from interlock.tools.iac.rendering.kubernetes.kustomizations import iter_named_locations
@@ -28,8 +26,9 @@ _KEY_PATTERN = re.compile(rb"(?m)^[ \t]*([A-Za-z_][\w.-]{0,100}=)(?![=\s]*$)")
 def iter_secret_source_paths(files: Files) -> Iterator[str]:
     """Yield the paths that a `secretGenerator` reads. If it cannot be parsed, yield all that its file names."""
     for path in files:
-        if path.endswith((".yaml", ".yml", "Kustomization")):
-            yield from skim_file(files, path, _list_secret_sources)
+        if path.endswith(GENERATOR_FILE_SUFFIXES):
+            sources = skim_file(files, path, read_generator_sources)
+            yield from sorted(sources.file_paths | sources.env_paths)
 
 
 def hide_secret_sources(files: Files) -> dict[str, bytes]:
@@ -55,23 +54,3 @@ def _has_other_reader(files: Files, path: str) -> bool:
             if path in iter_named_locations(dirname(kustomization), fields):
                 return True
     return False
-
-
-def _list_secret_sources(path: str, content: bytes) -> list[str]:
-    if b"secretGenerator" not in content:
-        return []
-    try:
-        sources = list(_iter_generator_sources(content))
-    except yaml.YAMLError, ValueError, RecursionError:
-        sources = [word.strip("[]{},\"'") for word in content.decode(errors="replace").split()]
-    return [normpath(join(dirname(path), source.rpartition("=")[2])) for source in sources]
-
-
-def _iter_generator_sources(content: bytes) -> Iterator[str]:
-    for document in yaml.safe_load_all(content):
-        if not isinstance(document, dict):
-            continue
-        for generator in JsonView(document).get_children("secretGenerator"):
-            yield from generator.get_string_list("envs")
-            yield from generator.get_string_list("files")
-            yield generator.get_text("env")
