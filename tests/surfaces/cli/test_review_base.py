@@ -147,7 +147,7 @@ def test_no_file_of_a_work_tree_hides_its_edits(interlock, clone):
         **BROKEN_SERVICE,
         "interlock.yaml": EXCLUSION,
         ".gitattributes": "* export-ignore -diff",
-        ".gitignore": "k8s",
+        ".gitignore": "k8s/api.yaml",
         ".env": "KUBECONFIG=none",
         "k8s/CACHEDIR.TAG": "cache",
         "k8s/new.md": "# New",
