@@ -74,10 +74,12 @@ class FlatRecordParser:
                 self._examples[example_key] = example, record.keys() - example.fields.keys()
             return example
         example, parsed_keys = self._examples[example_key]
-        for key in parsed_keys:
-            del record[key]
-        if not has_message:
+        if has_message:
+            for key in parsed_keys:
+                del record[key]
+        else:  # the whole line is the message
             message = row.decode().rstrip("\r\n")
+            record = {}
         line = object.__new__(LogLine)  # the constructor of a frozen class takes three times as long
         vars(line).update(vars(example), at=at, message=message, line_no=line_number, fields=record)
         return line

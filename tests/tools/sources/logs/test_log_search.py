@@ -124,7 +124,7 @@ def test_a_stack_trace_stays_with_the_line_above_it(folder: Path) -> None:
 
 
 def test_broken_lines_are_counted_and_the_rest_is_read(folder: Path, calls: MakeCalls) -> None:
-    broken = ["{half", "[]", "null", '{"status": "no message"}', "[" * 100_000, "\x00\x00"]
+    broken = ["{half", "[]", "null", "{}", "[" * 100_000, "\x00\x00"]
     evidence = calls(store(folder, *broken, record(1, "good"))).call_tool("log_search", {})
     assert evidence.text.split("\n") == [
         "incomplete: 6 of 7 lines could not be read",
