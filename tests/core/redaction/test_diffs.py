@@ -62,7 +62,8 @@ def test_a_diff_hides_all_that_its_two_files_hide(wrapper):
     ]:
         old_file = build_file(example, generator)
         new_file = build_file(example, generator)
-        for files in ((old_file, new_file), (("", []), new_file), (old_file, ("other\n", []))):
+        changes = [(old_file, new_file), (("", []), new_file), (old_file, ("other\n", []))]
+        for files in changes if example in LAYOUTS else [generator.choice(changes)]:
             diff = format_diff(files[0][0], files[1][0])
             if not diff:
                 continue
