@@ -8,6 +8,7 @@ from interlock.agent.intake.quotes import Quote, Upload
 from interlock.agent.intake.uploads import list_earlier_files, read_uploads, store_upload
 from interlock.core.clock import SystemClock
 from interlock.core.redaction import Redactor
+from interlock.core.redaction.marker_numbers import remove_marker_numbers
 from interlock.core.store.retention import Retention
 
 UPLOAD = Upload("a.csv", lambda: b"password\nplum42x\n")
@@ -22,8 +23,9 @@ def test_only_its_conversation_finds_the_redacted_file(runtime):
     key = store_upload(runtime, UPLOAD, "cv_1", "ana")
     quotes = [Quote("question", "file a.csv", upload=Upload("a.csv", key=key))]
     (quote,) = read_uploads(runtime, quotes, "cv_1", "ana")
-    assert quote.text.endswith("password\n<secret:password>")
-    assert list(quote.load_file().tables[""].iter_rows(["password"])) == [("<secret:password>",)]
+    assert remove_marker_numbers(quote.text).endswith("password\n<secret:password>")
+    ((marker,),) = quote.load_file().tables[""].iter_rows(["password"])
+    assert remove_marker_numbers(marker) == "<secret:password>"
     assert "no longer stored" in read_uploads(runtime, quotes, "cv_2", "ana")[0].unread_reason
     assert list_earlier_files(runtime.store, "cv_1", "bo") == []
 
