@@ -139,6 +139,8 @@ def _iter_readable_files(
                 if not _is_skipped_folder(entry.name):
                     subfolders.append(entry_parts)
                 continue
+            if entry.name == ".git":  # a worktree or a submodule has a file in place of the folder
+                continue
             file_or_warning = _inspect_scanned_entry(root, entry, entry_parts)
             if file_or_warning is None or not is_included(file_or_warning.path):
                 continue

@@ -27,6 +27,7 @@ _TERRAFORM_PATTERNS = (
     *(f"*/*{suffix}" for suffix in VARIABLE_FILE_SUFFIXES),
 )
 _CHART_PATTERNS = ("values.yaml", "charts/**", "templates/*.yaml")
+_CHART_FILE_READ_PATTERN = re.compile(rb'\.Files\.\w++[^"}]*+"([^"\n]*+)"')
 _ANSIBLE_FOLDERS = ("group_vars", "host_vars")
 _PLACEHOLDER_PATTERN = re.compile(r"\{[^{}]*+\}")
 _EVERYTHING = ("**",)
@@ -122,6 +123,10 @@ def _iter_read_patterns(files: Files, path: str, unit_folders: list[str]) -> Ite
     ):
         yield from iter_spelled_patterns(path, files[path], has_bare_names=True)
     for parent in iter_parent_folders(path):
+        if basename(parent) == "templates":
+            file_names = b" ".join(_CHART_FILE_READ_PATTERN.findall(files[path]))
+            chart_path = join(dirname(parent), CHART_FILE_NAME)
+            yield from iter_spelled_patterns(chart_path, file_names, has_bare_names=True)
         if basename(parent) in _ANSIBLE_FOLDERS:
             yield join(parent, "**")
 

@@ -7,8 +7,11 @@ import pytest
 
 from interlock.core.errors import InterlockError
 from interlock.core.redaction import Redactor
+from interlock.index.ignored_paths import IgnoredPaths
 from interlock.replay.manifest import Replay
 from interlock.surfaces.cli.local_discovery import find_runbook_and_terraform_folders
+from interlock.tools.iac.drafts.review.report import ChangeReview
+from interlock.tools.iac.repositories.ignored_inputs import find_ignored_inputs
 from interlock.tools.iac.terraform.setup.survey import scan_terraform_repository
 from interlock.tools.knowledge.folders import KnowledgeSource
 from interlock.tools.knowledge.library import KnowledgeBase
@@ -132,6 +135,41 @@ def test_a_file_that_is_no_longer_tracked_is_not_quoted(call_tool, repository):
     run_git(repository, "rm", "-q", "--cached", ".env")
     write_files(repository, {".env": "MODE=private\n"})
     assert "private" not in call_tool("iac_review", {"code_only": True})
+
+
+def test_a_chart_is_computed_with_the_ignored_files_that_its_templates_open(repository):
+    template = '{{ .Files.Get "a.local.json" }} {{ (.Files.Glob "scratch/*.json").AsConfig }}\n'
+    template += '{{ $.Files.Get (printf "%s/%s" .x .y) }} {{ .Files.Get (printf "b/%s.local.json" .z) }}'
+    chart_files = {"shop/Chart.yaml": b"name: shop", "shop/templates/deep/files.yaml": template.encode()}
+    commit_files(repository, FILES | chart_files)
+    opened_paths = {"shop/a.local.json", "shop/scratch/c.json", "shop/b/d.local.json"}
+    other_paths = {"a.local.json", "shop/.env", "shop/e.local.json", "shop/scratch/notes.md"}
+    write_files(repository, dict.fromkeys(opened_paths | other_paths, "{}"))
+    inputs = find_ignored_inputs(IgnoredPaths(repository), chart_files, lambda _path: True)
+    assert {file.path for file in inputs} == opened_paths
+
+
+def test_a_worktree_with_submodules_has_the_changes_that_git_sees(calls, repository, tmp_path):
+    def run_submodule_command(folder, *arguments):
+        run_git(folder, "-c", "protocol.file.allow=always", "submodule", "-q", *arguments)
+
+    def list_changed_paths(folder):
+        library = KnowledgeBase([KnowledgeSource(folder)], clean=Redactor().clean_text, rules="test")
+        review = calls(library).call_tool("iac_review", {"code_only": True}).parse_data(ChangeReview)
+        return [file.path for file in review.preview.files]
+
+    commit_files(tmp_path / "inner", {"guide.md": "# Guide\n"})
+    for folder, submodule_name in ((tmp_path / "outer", "inner"), (repository, "outer")):
+        commit_files(folder, FILES)
+        run_submodule_command(folder, "add", tmp_path / submodule_name, submodule_name)
+        commit_files(folder, {})
+    run_git(repository, "worktree", "add", "-q", tmp_path / "second")
+    for folder in (repository, tmp_path / "second"):
+        run_submodule_command(folder, "update", "--init", "--recursive")
+        write_files(folder, {"runbooks/zircon.md": "# Edited\n", "outer/.env": "MODE=private\n"})
+        assert list_changed_paths(folder) == ["runbooks/zircon.md"]
+    write_files(repository, {"outer/inner/guide.md": "# Edited\n"})
+    assert "outer/inner/guide.md" in list_changed_paths(repository)
 
 
 def test_init_proposes_no_ignored_folder(repository):

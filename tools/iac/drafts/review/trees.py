@@ -23,8 +23,8 @@ from interlock.index.git import Repository
 from interlock.index.git.clean_files import collect_clean_paths
 from interlock.index.git.clone import MAX_FILE_BYTES, MAX_FILES
 from interlock.index.git.revisions import read_blobs
-from interlock.index.git.submodules import SUBMODULE_MODE, list_submodules
-from interlock.index.git.tree_entries import TreeEntry, list_tree_entries
+from interlock.index.git.submodules import SUBMODULE_MODE, list_submodules, map_pinned_blobs
+from interlock.index.git.tree_entries import TreeEntry, has_blob_id, list_tree_entries
 from interlock.index.ignored_paths import IgnoredPaths
 from interlock.tools.iac.drafts.editing.repository import DraftRepository
 from interlock.tools.iac.drafts.review.ranges import CommitRange
@@ -148,6 +148,7 @@ def _read_work_tree(repository: DraftRepository, git: Repository, committed: _Tr
     paths = {join(repository.prefix, path) for path in repository.list_working_paths()}
     ignored_paths = IgnoredPaths(git.root)
     paths.update(list(_iter_hidden_files(repository, ignored_paths, committed, paths)))
+    paths -= _collect_pinned_paths(git, committed, paths)
     tree = _Tree({}, {}, committed.unread, committed.submodules)
     clean_paths = collect_clean_paths(git)
     for path in paths.union(committed.files, committed.links) - committed.unread.keys():
@@ -170,6 +171,32 @@ def _read_work_tree(repository: DraftRepository, git: Repository, committed: _Tr
         except OSError, RuntimeError:
             tree.unread[path] = None
     return tree
+
+
+def _collect_pinned_paths(git: Repository, committed: _Tree, paths: set[str]) -> set[str]:
+    """Return the files of the unedited submodules. Their pins stand for them, as in a commit."""
+    pinned_paths = set()
+    for submodule in committed.submodules:
+        submodule_paths = {path for path in paths if is_in_folder(path, submodule.path)}
+        if submodule_paths and _is_submodule_unedited(git, submodule, submodule_paths):
+            pinned_paths |= submodule_paths
+    return pinned_paths
+
+
+def _is_submodule_unedited(git: Repository, submodule: MissingPath, paths: set[str]) -> bool:
+    """Return whether each of these files on the disk is as the pinned commit has it."""
+    blobs = map_pinned_blobs(git, submodule.path, submodule.commit)
+    try:
+        for path in paths:
+            file = git.root / path
+            if file.resolve() != file:  # the file behind a link is compared by its own path
+                continue
+            is_comparable = path in blobs and file.stat().st_size <= MAX_FILE_BYTES
+            if not is_comparable or not has_blob_id(file.read_bytes(), blobs[path]):
+                return False
+    except OSError:
+        return False
+    return True
 
 
 def _iter_hidden_files(
