@@ -23,6 +23,7 @@ _KNOWN_FOLDER_PATTERN = re.compile(r"\$\{(?:path\.\w+|get_terragrunt_dir\(\))\}|
 _COMPUTED_PATTERN = re.compile(r"\{\{[^{}]*+\}\}|\$\{[^{}]*+\}|%[sdv]")
 _PARENT_SEARCH_PATTERN = re.compile(r'find_in_parent_folders\(\s*+"([^"\n]*+)"')
 _WORD_PATTERN = re.compile(r"[\w.*/@+-]+")
+_EXTENSION_PATTERN = re.compile(r"\.\w++$")
 _ALTERNATIVES_PATTERN = re.compile(r"\{[^{}]*+\}")
 
 
@@ -108,15 +109,17 @@ def iter_spelled_patterns(
     A path with a computed start is tried from each folder above. `has_bare_names` says that any word may be a path.
     """
     text = _COMMENT_PATTERN.sub("", content.decode(errors="replace"))
-    searched_names = _PARENT_SEARCH_PATTERN.findall(text)
     text = _KNOWN_FOLDER_PATTERN.sub("./", text)
     text = _COMPUTED_PATTERN.sub("*", text)
+    searched_names = _PARENT_SEARCH_PATTERN.findall(text)
     words = {*_WORD_PATTERN.findall(text), *(f"*/{name}" for name in searched_names)}
     folders = {dirname(path), *other_folders}
     parents = {parent for folder in folders for parent in iter_parent_folders(f"{folder}/")}
     for word in words:
         rest = word.removeprefix("*/")
         is_path = has_bare_names or "/" in word or "." in word
-        # Without a fixed first name, a word would match every submodule.
-        if is_path and not rest.lstrip("./").startswith("*") and not word.startswith("/"):
+        first_name = rest.lstrip("./").partition("/")[0]
+        # Without a fixed start or extension of its first name, a word would match every submodule.
+        is_specific = not first_name.startswith("*") or _EXTENSION_PATTERN.search(first_name)
+        if is_path and is_specific and not word.startswith("/"):
             yield from (join_repository_path(start, rest) for start in (folders if rest == word else parents))

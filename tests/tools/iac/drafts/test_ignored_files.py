@@ -149,6 +149,25 @@ def test_a_chart_is_computed_with_the_ignored_files_that_its_templates_open(repo
     assert {file.path for file in inputs} == opened_paths
 
 
+@pytest.mark.parametrize(
+    ("expression", "opened_path"),
+    [
+        ('find_in_parent_folders("./keys/%s.local.json")', "keys/prod.local.json"),
+        ('find_in_parent_folders("%s.local.json")', "live/prod.local.json"),
+        ('"${get_terragrunt_dir()}/%s.local.json"', "live/db/prod.local.json"),
+        ('"${get_repo_root()}/%s.local.json"', "prod.local.json"),
+        ('"../%s.local.json"', "live/prod.local.json"),
+    ],
+)
+def test_a_computed_name_finds_the_same_ignored_file_as_a_literal_one(repository, expression, opened_path):
+    commit_files(repository, FILES)
+    write_files(repository, dict.fromkeys((opened_path, "live/db/.env", "live/own.local.md"), "{}"))
+    for name in ("prod", '${get_env("STAGE")}'):
+        unit_files = {"live/db/terragrunt.hcl": f"inputs = jsondecode(file({expression % name}))".encode()}
+        inputs = find_ignored_inputs(IgnoredPaths(repository), unit_files, lambda _path: True)
+        assert [file.path for file in inputs] == [opened_path]
+
+
 def test_a_worktree_with_submodules_has_the_changes_that_git_sees(calls, repository, tmp_path):
     def run_submodule_command(folder, *arguments):
         run_git(folder, "-c", "protocol.file.allow=always", "submodule", "-q", *arguments)
