@@ -180,6 +180,8 @@ def _rate_last_words(words: Sequence[str]) -> SecretLikelihood:
         # A key id is normally public. The ids of AWS access keys and Google private keys are half of a
         # credential.
         qualifier = name_words[-3] if len(name_words) > 2 else ""
+        if qualifier == "secret":  # people write `AWS_SECRET_KEY_ID` for the other half
+            return SecretLikelihood.MAYBE
         return SecretLikelihood.SURE if qualifier in ("access", "private") else SecretLikelihood.NO
     if previous_word in _NON_SECRET_PREFIXES or (
         name_words[0] in _NON_SECRET_PREFIXES and last_word not in _PASSWORD_WORDS

@@ -32,6 +32,7 @@ def test_a_name_is_shown(text):
     [
         (f"routing_key: {RANDOM}", RANDOM),
         (f"SIGNING_KEY: {RANDOM}", RANDOM),
+        (f"AWS_SECRET_KEY_ID={RANDOM}", RANDOM),
         ("csc: x737x", "x737x"),
         ("CSC_KEY_PASSWORD=walrus", "walrus"),
         ("aws_access_key_id=short-id-1", "short-id-1"),
