@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterable
 from dataclasses import dataclass
 from posixpath import dirname, join, normpath
@@ -12,6 +13,9 @@ from interlock.core.formats.documents import BoundedLoader
 from interlock.core.formats.json_view import JsonView, iter_json_strings
 
 GENERATOR_FILE_SUFFIXES = (".yaml", ".yml", "Kustomization")
+_SECTION_START_PATTERN = re.compile(r"(?m)^(?=\w+:)")
+_GENERATOR_FIELD_PATTERN = re.compile(r"secretGenerator|\b(?:files|envs?)\b:")
+_COMMENT_PATTERN = re.compile(r"(?m)(?:^|\s)#.*")
 
 
 class _KustomizationLoader(BoundedLoader):
@@ -49,13 +53,29 @@ def read_generator_sources(path: str, content: bytes) -> GeneratorSources:
                 env_names += [*generator.get_string_list("envs"), generator.get_text("env")]
             other_names += iter_json_strings({**document, "secretGenerator": None})
     except yaml.YAMLError, ValueError, RecursionError:
-        words = [word.strip("[]{},\"'") for word in content.decode(errors="replace").split()]
-        return GeneratorSources(file_paths=_resolve_names(path, words))
+        return _guess_generator_sources(path, content.decode(errors="replace"))
     return GeneratorSources(
         file_paths=_resolve_names(path, file_names),
         env_paths=_resolve_names(path, env_names),
         other_paths=_resolve_names(path, other_names),
     )
+
+
+def _guess_generator_sources(path: str, text: str) -> GeneratorSources:
+    """One typing error must not turn the `resources` into secrets."""
+    other_sections = [
+        section
+        for section in _SECTION_START_PATTERN.split(text)
+        if not _GENERATOR_FIELD_PATTERN.search(section)
+    ]
+    return GeneratorSources(
+        file_paths=_resolve_names(path, _split_words(text)),
+        other_paths=_resolve_names(path, _split_words("\n".join(other_sections))),
+    )
+
+
+def _split_words(text: str) -> list[str]:
+    return [word.strip("[]{},\"'") for word in _COMMENT_PATTERN.sub("", text).split()]
 
 
 def _resolve_names(kustomization_path: str, names: Iterable[str]) -> frozenset[str]:

@@ -78,3 +78,24 @@ def test_the_files_of_a_generator_are_hidden_however_plain_they_look(tmp_path):
     assert texts["a.txt"] == "<secret:secret-data>\n\n<secret:secret-data>\n"
     assert texts["db.env"] == "USER=<secret:secret-data>\n# OLD=<secret:secret-data>\nEMPTY=\n"
     assert texts["web.yaml"] == files["web.yaml"]
+
+
+@pytest.mark.parametrize("alphabet", ["abcdef", "ghjkmnpq", "GHJKMNPQ"])
+def test_a_random_value_in_one_letter_case_is_hidden_elsewhere(tmp_path, alphabet):
+    generator = random.Random(1)
+    value = "".join(f"{generator.choice(alphabet)}{generator.randrange(100)}" for _ in range(6))
+    texts = read_texts(tmp_path, {"db.yaml": MANIFEST % f"login: {value}", "README.md": f"Use {value}\n"})
+    assert value not in str(texts)
+
+
+def test_a_kustomization_with_a_syntax_error_hides_its_secret_files_and_no_resource(tmp_path):
+    files = {
+        "kustomization.yaml": GENERATOR
+        % "files: [a.txt\nenvs: [b.txt]\nresources:\n- web.yaml # reads a.txt",
+        "a.txt": "walnut\n",
+        "b.txt": "TREE=walnut\n",
+        "web.yaml": "kind: Pod\n",
+    }
+    texts = read_texts(tmp_path, files)
+    assert "walnut" not in str(texts)
+    assert texts["web.yaml"] == files["web.yaml"]
