@@ -50,6 +50,10 @@ class SourceRedactor:
         """What the marks of the history cover, the longest first. An older commit can have it under no name."""
 
     def __call__(self, text: str) -> str:
+        return self.redact_text(text)
+
+    def redact_text(self, text: str) -> str:
+        """Passed in place of this object, it treats every file as an ordinary one."""
         return self._hide_copies(self._redact(text))
 
     @cached_property

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from dataclasses import replace
 from posixpath import basename, join
 
 from interlock.core.drafts.model import (
@@ -18,7 +19,8 @@ from interlock.core.drafts.model import (
     apply_hunks,
 )
 from interlock.core.errors import BadInput
-from interlock.tools.iac.drafts.editing.files import ChangedFile
+from interlock.index.source_redactor import SourceRedactor
+from interlock.tools.iac.drafts.editing.files import ChangedFile, redact_file
 from interlock.tools.iac.drafts.editing.repository import DraftRepository
 from interlock.tools.iac.drafts.editing.typed_addresses import TypedAddresses
 from interlock.tools.iac.drafts.editing.view import FileView, require_distinct_addresses, require_same_secrets
@@ -103,8 +105,26 @@ class DraftBuilder:
         file = DraftFile.from_hunks(repository_path, content, hunks, self._modes.get(path))
         new_content = apply_hunks(view.content, hunks)
         change = ChangedFile.from_contents(path, content, new_content, redact)
+        if redact.declared_secrets.has_file(path):
+            change = _show_written_values(change, hunks, redact)
         require_distinct_addresses(view, hunks, self._addresses.is_typed)
         require_same_secrets(
             view, FileView(path, new_content, change.redacted_after), hunks, self._addresses.is_typed
         )
         return file, change
+
+
+def _show_written_values(change: ChangedFile, hunks: Sequence[Hunk], redact: SourceRedactor) -> ChangedFile:
+    """A Secret's file also holds settings. A value that the draft writes whole is redacted as in any other file."""
+    content = change.after or b""
+    view = FileView(change.path, content, change.redacted_after)
+    ordinary_view = FileView(change.path, content, redact_file(change.path, content, redact.redact_text))
+    ordinary_lines = ordinary_view.text.split("\n")
+    is_written = bytearray(len(change.before or b""))
+    for hunk in reversed(hunks):
+        is_written[hunk.start : hunk.end] = [True] * len(hunk.text.encode())
+    lines = view.text.split("\n")
+    for number, start, end in view.iter_hidden_ranges():
+        if all(is_written[start:end]):
+            lines[number - 1] = ordinary_lines[number - 1]
+    return replace(change, redacted_after="\n".join(lines).encode())
