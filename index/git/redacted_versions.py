@@ -7,15 +7,22 @@ Mechanism: both versions are redacted whole, and the difference is taken between
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from difflib import SequenceMatcher
 from posixpath import basename, dirname, join
 
 from interlock.core.formats.secret_files import find_file_refusal_reason
 from interlock.index.chunks import FileWarning, RedactText
-from interlock.index.declared_secrets import DECLARING_SUFFIXES, DeclaredSecrets, read_declared_secrets
+from interlock.index.declared_secrets import DeclaredSecrets
 from interlock.index.formats import MAX_FILE_BYTES
 from interlock.index.git.history import Line
+from interlock.index.git.past_secrets import (
+    Version,
+    add_earlier_values,
+    add_file_values,
+    read_declarations,
+    read_versions,
+)
 from interlock.index.git.repository import Repository
 from interlock.index.git.revisions import FileChange, list_later_changes, read_blobs
 from interlock.index.git.tree_entries import list_tree_entries
@@ -26,8 +33,6 @@ from interlock.index.sources import extract_redacted_lines
 _MAX_COMPARED_LINE_PAIRS = 50_000_000
 _PREFETCHED_FILES = 16
 _MAX_KEPT_LISTINGS = 16
-_Version = tuple[str, str]
-"""A path and a blob."""
 
 
 class RedactedVersions:
@@ -38,11 +43,12 @@ class RedactedVersions:
         self._redact = redact
         self._is_visible = is_visible
         self._scanned_commits = {""}
-        self._scanned_versions: set[_Version] = set()
-        self._versions_by_commit: dict[str, set[_Version]] = {}
+        self._scanned_versions: set[Version] = set()
+        self._versions_by_commit: dict[str, set[Version]] = {}
         self._declaring_commits = {""}
-        self._declaring_versions: set[_Version] = set()
-        self._secret_versions: set[_Version] = set()
+        self._covered_commits = {""}
+        self._declaring_versions: set[Version] = set()
+        self._secret_versions: set[Version] = set()
         self._contents: dict[str, bytes | None] = {}
         self._lines: dict[tuple[str, str], list[str] | None] = {}
 
@@ -66,23 +72,30 @@ class RedactedVersions:
         if not (new_commits and isinstance(self._redact, SourceRedactor)):
             return
         versions = {version for commit in new_commits for version in self._list_versions(commit)}
-        declaring_versions = {(path, blob) for path, blob in versions if path.endswith(DECLARING_SUFFIXES)}
-        contents = self._read_versions(declaring_versions - self._declaring_versions)
-        parts = [read_declared_secrets(path, content) for (path, _), content in contents.items()]
-        secrets = DeclaredSecrets.from_parts([self._redact.declared_secrets, *parts])
-        secret_versions = {(path, blob) for path, blob in versions if secrets.has_file(path)}
-        for (path, _), content in self._read_versions(secret_versions - self._secret_versions).items():
-            secrets = secrets.add_file_values({path: content})
-        self._redact.add_past_secrets(secrets)
+        new_versions = {
+            version for version in versions - self._declaring_versions if self._is_visible(version[0])
+        }
+        declarations = read_declarations(self._repository, new_versions, MAX_FILE_BYTES)
+        secrets = DeclaredSecrets.from_parts([self._redact.declared_secrets, declarations])
+        secret_versions = {
+            (path, blob) for path, blob in versions if secrets.has_file(path) and self._is_visible(path)
+        }
+        unread_versions = secret_versions - self._secret_versions
+        self._redact.add_past_secrets(
+            add_file_values(secrets, self._repository, unread_versions, MAX_FILE_BYTES)
+        )
         # Terraform's marks cost the most to follow, and the redactor has those of today's files.
-        past_versions = contents.keys() - self._list_versions(self._repository.commit)
-        self._add_terraform_files({version: contents[version] for version in past_versions})
+        self._scan_versions(new_versions - self._list_versions(self._repository.commit))
+        if uncovered_commits := set(commits) - self._covered_commits:
+            self._covered_commits.update(
+                add_earlier_values(self._redact, self._repository, uncovered_commits, self._is_visible)
+            )
         self._declaring_commits |= new_commits
-        self._declaring_versions |= declaring_versions
+        self._declaring_versions |= versions
         self._secret_versions |= secret_versions
         self._lines.clear()
 
-    def _list_versions(self, commit: str) -> set[_Version]:
+    def _list_versions(self, commit: str) -> set[Version]:
         if commit not in self._versions_by_commit:
             entries = list_tree_entries(self._repository, commit)
             if len(self._versions_by_commit) == _MAX_KEPT_LISTINGS:
@@ -90,33 +103,21 @@ class RedactedVersions:
             self._versions_by_commit[commit] = {(path, entry.blob) for path, entry in entries.items()}
         return self._versions_by_commit[commit]
 
-    def _read_versions(self, versions: Iterable[_Version]) -> dict[_Version, bytes]:
-        readable_versions = [
-            (path, blob)
-            for path, blob in versions
-            if self._is_visible(path) and not find_file_refusal_reason(path)
-        ]
-        contents = read_blobs(
-            self._repository, sorted({blob for _, blob in readable_versions}), MAX_FILE_BYTES
-        )
-        return {(path, blob): contents.get(blob, b"") for path, blob in readable_versions}
-
-    def _scan_versions(self, versions: Iterable[_Version]) -> None:
+    def _scan_versions(self, versions: Iterable[Version]) -> None:
         new_versions = set(versions) - self._scanned_versions
-        terraform_versions = (
-            (path, blob) for path, blob in new_versions if path.endswith(TERRAFORM_SUFFIXES)
-        )
-        self._add_terraform_files(self._read_versions(terraform_versions))
-
-    def _add_terraform_files(self, contents: Mapping[_Version, bytes]) -> None:
-        versions = {(path, blob) for path, blob in contents if path.endswith(TERRAFORM_SUFFIXES)}
-        if not (versions and isinstance(self._redact, SourceRedactor)):
+        terraform_versions = {
+            (path, blob)
+            for path, blob in new_versions
+            if path.endswith(TERRAFORM_SUFFIXES) and self._is_visible(path)
+        }
+        if not (terraform_versions and isinstance(self._redact, SourceRedactor)):
             return
+        contents = read_versions(self._repository, terraform_versions, MAX_FILE_BYTES)
         # A name with the blob in it keeps the versions of one file apart.
         self._redact.add_past_files(
-            {join(dirname(path), blob + basename(path)): contents[path, blob] for path, blob in versions}
+            {join(dirname(path), blob + basename(path)): contents[path, blob] for path, blob in contents}
         )
-        self._scanned_versions |= versions
+        self._scanned_versions |= terraform_versions
         self._lines.clear()
 
     def read_lines(self, path: str, blob: str) -> list[str] | None:

@@ -29,6 +29,7 @@ from interlock.tools.knowledge.repositories import add_source_locators, qualify_
 from interlock.tools.tool import HIDDEN_TEXT_NOTE, Args, Context, Result, Tool
 
 if TYPE_CHECKING:
+    from interlock.index.chunks import RedactText
     from interlock.index.git.commit_search import CommitDiff, CommitFilter, CommitSearch
     from interlock.index.git.merges import Merge
     from interlock.tools.iac.repositories.git_locations import GitLocation
@@ -103,12 +104,12 @@ class IacHistory(Tool[IacHistoryArgs]):
             )
             if merge := merges.get(entry.sha):
                 entry.merged_at = format_time(merge.when)
-                redact = location.named.source.build_redactor(library.means.clean)
+                redact = _build_merge_redactor(library, location, merge)
                 entry.merge_subject = redact(merge.subject)
                 related_shas = [sha for sha in merge.shas if sha not in listed_shas]
                 listed_shas.update(related_shas)
                 room = _MAX_RELATED_COMMITS - sum(len(earlier.related) for earlier in report.commits)
-                _add_related_commits(entry, location, related_shas, library, room=room)
+                _add_related_commits(entry, location, related_shas, redact, room=room)
             report.commits.append(entry)
             locators += _iter_hunk_locators(location, entry)
             if not entry.whole:
@@ -143,15 +144,22 @@ def _find_log_merges(log: list[tuple[GitLocation, CommitDiff]], limits: list[str
     return merges
 
 
+def _build_merge_redactor(library: KnowledgeBase, location: GitLocation, merge: Merge) -> RedactText:
+    from interlock.index.git.past_secrets import add_earlier_values
+
+    redactor = location.named.source.build_redactor(library.means.clean)
+    add_earlier_values(redactor, location.repository, merge.shas[:1], location.is_visible)
+    return redactor
+
+
 def _add_related_commits(
-    entry: CommitEntry, location: GitLocation, shas: list[str], library: KnowledgeBase, *, room: int
+    entry: CommitEntry, location: GitLocation, shas: list[str], redact: RedactText, *, room: int
 ) -> None:
     """Add the other commits of the entry's merge that changed a visible file. The longest messages say most."""
     from interlock.index.git.revisions import read_revisions
 
     if len(shas) > _MAX_READ_RELATED_COMMITS:  # a release branch, whose commits share no reason
         return
-    redact = location.named.source.build_redactor(library.means.clean)
     with suppress(NotServed, Unreachable):
         messages = {
             revision.sha: redact(revision.message)

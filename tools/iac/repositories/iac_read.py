@@ -226,6 +226,7 @@ def _fit_into_result(files: list[_OpenFile], limits: list[str]) -> list[FileText
 
 
 def _add_blame(library: KnowledgeBase, file: _OpenFile, text: FileText, limits: list[str]) -> None:
+    from interlock.index.git.past_secrets import add_earlier_values
     from interlock.index.git.revisions import blame_lines, read_revisions
     from interlock.tools.iac.repositories.git_locations import locate_in_git
 
@@ -236,10 +237,11 @@ def _add_blame(library: KnowledgeBase, file: _OpenFile, text: FileText, limits: 
         repository = replace(location.repository, commit=file.commit or location.repository.commit)
         shas = blame_lines(repository, location.path, text.start, text.end)
         commits = {commit.sha: commit for commit in read_revisions(repository, list(set(shas.values())), ())}
+        redact = location.named.source.build_redactor(library.means.clean)
+        add_earlier_values(redact, repository, {repository.commit, *commits}, location.is_visible)
     except InterlockError as error:
         limits.append(f"no blame for {text.path}: {error.message}")
         return
-    redact = location.named.source.build_redactor(library.means.clean)
     for sha, numbers in groupby(sorted(shas), shas.__getitem__):
         description = sha[:12]
         commit = commits.pop(sha, None)

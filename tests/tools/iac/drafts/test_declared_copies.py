@@ -86,3 +86,51 @@ def test_an_index_forgets_a_value_once_it_is_declared(calls, tmp_path):
     assert secret not in read_result(
         open_runner(calls, folder, tmp_path / "cache"), "iac_search", {"query": "orders"}
     )
+
+
+@pytest.mark.parametrize(
+    ("declaration", "path", "template"),
+    [
+        ({}, "db.yaml", "kind: Secret\nstringData:\n  login: %s\n"),
+        ({"kustomization.yaml": "secretGenerator:\n- files: [login.txt]\n"}, "login.txt", "%s\n"),
+        ({"main.tf": 'variable "login" {\n  sensitive = true\n}\n'}, "prod.tfvars", 'login = "%s"\n'),
+    ],
+)
+def test_a_copy_that_outlives_its_declaration_is_hidden_in_the_history(
+    calls, tmp_path, declaration, path, template
+):
+    secret = "Xk3v" + "".join(random.Random(1).choices(ALNUM, k=8))
+    folder = tmp_path / "infra"
+    files = {**declaration, path: template % secret, "README.md": f"# Orders\nUse {secret}\n"}
+    commit_files(folder, files, f"Start with {secret}")
+    commit_files(folder, {path: template % "none"}, "Move the login to the vault")
+    commit_files(folder, {"notes.md": "Done\n"})
+    commit_files(folder, {"README.md": "# Orders\n"}, f"Forget {secret}")
+    runner = open_runner(calls, folder)
+    for call in [
+        ("iac_read", {"paths": ["infra/README.md"], "blame": True}),
+        ("iac_read", {"paths": ["infra/README.md@HEAD^"]}),
+        ("iac_history", {"commit": "HEAD"}),
+        ("iac_review", {"revisions": "HEAD", "code_only": True}),
+    ]:
+        text = read_result(runner, *call)
+        assert "<secret:" in text, call
+        assert secret not in text, call
+
+
+def test_a_draft_writes_a_setting_into_a_secret_file_but_no_secret(calls, tmp_path):
+    secret = "Xk3v" + "".join(random.Random(1).choices(ALNUM, k=8))
+    folder = tmp_path / "infra"
+    generator = "secretGenerator:\n- name: app\n  envs: [app.env]\n"
+    commit_files(folder, {"kustomization.yaml": generator, "app.env": "LEVEL=info\nTREE=walnut\n"})
+    runner = open_runner(calls, folder)
+
+    def draft_edit(old, new):
+        edits = [{"path": "app.env", "old": old, "new": new}]
+        return read_result(runner, "iac_draft", {"title": "Set", "edits": edits})
+
+    text = draft_edit("LEVEL=<secret:secret-data>", "LEVEL=debug\nCACHE=on")
+    assert "+LEVEL=debug\n+CACHE=on" in text
+    assert "walnut" not in text
+    assert "looks like a secret" in draft_edit("TREE=", f"PASSWORD={secret}\nTREE=")
+    assert "looks like a secret" in draft_edit("TREE=", "TREE=old-")

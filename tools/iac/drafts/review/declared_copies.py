@@ -8,14 +8,21 @@ from __future__ import annotations
 from dataclasses import replace
 
 from interlock.index.declared_secrets import DeclaredSecrets, collect_marked_values, read_declared_secrets
+from interlock.index.git.past_secrets import add_earlier_values
 from interlock.index.sensitive_values import SensitiveNames, hide_sensitive_values
 from interlock.tools.iac.drafts.editing.files import redact_file
 from interlock.tools.iac.drafts.editing.repository import DraftRepository
+from interlock.tools.iac.drafts.review.ranges import CommitRange, require_git
 from interlock.tools.iac.drafts.review.trees import ChangedTrees
 
 
-def hide_declared_copies(trees: ChangedTrees, repository: DraftRepository) -> ChangedTrees:
-    """Replace what today's source or either side declares. Number the markers, so that a change remains one."""
+def hide_declared_copies(
+    trees: ChangedTrees, repository: DraftRepository, commits: CommitRange
+) -> ChangedTrees:
+    """Replace what today's source, either side or a recent commit declares.
+
+    Number the markers, so that a change remains one.
+    """
     marks = SensitiveNames()
     parts = []
     for files in (trees.before, trees.after):
@@ -24,6 +31,12 @@ def hide_declared_copies(trees: ChangedTrees, repository: DraftRepository) -> Ch
         parts.append(side_secrets.add_file_values(files))
     own_secrets = DeclaredSecrets.from_parts([*parts, collect_marked_values(marks)])
     repository.redact_source.add_past_secrets(own_secrets)
+    add_earlier_values(
+        repository.redact_source,
+        require_git(repository),
+        commits=list(filter(None, [commits.base, commits.head])),
+        is_visible=lambda path: not repository.is_hidden(path),
+    )
     secrets = repository.redact_source.declared_secrets
 
     def list_visible_copies(path: str, content: bytes) -> list[str]:

@@ -41,7 +41,7 @@ class LoadedChange:
         self.repository = repository
         self._real_trees = read_changed_trees(repository, require_git(repository), commits)
         marked_trees = hide_later_marked_values(self._real_trees, repository, commits)
-        self.trees = hide_declared_copies(marked_trees, repository)
+        self.trees = hide_declared_copies(marked_trees, repository, commits)
         checkout = repository.named.read_checkout(repository.name)
         self._checkout = checkout.settle_branch(self.trees.before, commits.base_name)
         self.ignored_inputs = {} if commits.head else self._read_ignored_inputs()
