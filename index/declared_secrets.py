@@ -33,6 +33,7 @@ from interlock.core.text.untrusted import Untrusted
 from interlock.index.sensitive_values import TERRAFORM_SUFFIXES, SensitiveNames
 
 DECLARING_SUFFIXES = (*GENERATOR_FILE_SUFFIXES, *TERRAFORM_SUFFIXES, ".json")
+SENSITIVE_MARKER = "<secret:sensitive>"
 _FILE_MARKER = "<secret:secret-data>"
 _DECLARATION_PATTERN = (
     rb"""kind["']?:\s*["']?Secret(?:List)?\b|(?:stringData|secretGenerator|secureJsonData)["']?:"""
@@ -82,6 +83,11 @@ class DeclaredSecrets:
             return text
         keeps_key = path not in self.file_paths
         return "\n".join(_hide_line(line, keeps_key=keeps_key) for line in text.split("\n"))
+
+    def hide_copies(self, text: str) -> str:
+        for spelling in self.find_copies(text.encode(errors="replace")):
+            text = text.replace(spelling, SENSITIVE_MARKER)
+        return text
 
     def find_copies(self, content: bytes) -> list[str]:
         """Return the values in the content, as it encodes them. The longest come first, as one can contain another."""
@@ -135,6 +141,13 @@ def read_declared_secrets(path: str, content: bytes) -> DeclaredSecrets:
         env_paths=sources.env_paths - open_paths,
         values=frozenset(values),
     )
+
+
+def collect_tree_secrets(files: Files, marks: SensitiveNames) -> DeclaredSecrets:
+    """Return what the files of one commit declare, and add their Terraform marks to `marks`."""
+    marks.add_files(files)
+    secrets = DeclaredSecrets.from_parts(read_declared_secrets(path, files[path]) for path in files)
+    return DeclaredSecrets.from_parts([secrets.add_file_values(files), collect_marked_values(marks)])
 
 
 def _locate_declared_values(text: str) -> list[tuple[int, int]]:

@@ -23,6 +23,7 @@ from interlock.core.redaction.guards import is_password_looking
 from interlock.index.chunks import RedactText
 from interlock.index.declared_secrets import (
     DECLARING_SUFFIXES,
+    SENSITIVE_MARKER,
     DeclaredSecrets,
     collect_marked_values,
     read_declared_secrets,
@@ -31,7 +32,6 @@ from interlock.index.folder import MAX_FILES, SourceFile, read_file_bytes
 from interlock.index.formats import MAX_FILE_BYTES, is_converted_format
 from interlock.index.sensitive_values import TERRAFORM_SUFFIXES, Marks, SensitiveNames, hide_sensitive_values
 
-SENSITIVE_MARKER = "<secret:sensitive>"
 _LINE_START_PATTERN = re.compile(r'\s*+(?:[\w-]++ ++= ++|\w++(?: "[\w-]++")*+ \{)?')
 
 
@@ -54,7 +54,7 @@ class SourceRedactor:
 
     def redact_text(self, text: str) -> str:
         """Passed in place of this object, it treats every file as an ordinary one."""
-        return self._hide_copies(self._redact(text))
+        return self.declared_secrets.hide_copies(self._redact(text))
 
     @cached_property
     def marks(self) -> SensitiveNames:
@@ -81,7 +81,7 @@ class SourceRedactor:
     def hide_values(self, path: str, text: str) -> str:
         """Of a file that may hold a sensitive value and cannot be parsed, keep only the keys and the blocks."""
         text = self.declared_secrets.hide_file(path, text)
-        text = self._hide_copies(text)
+        text = self.declared_secrets.hide_copies(text)
         if not path.endswith(TERRAFORM_SUFFIXES):
             return text
         for value in self.past_values:
@@ -119,11 +119,6 @@ class SourceRedactor:
         with self._listing_lock:  # renderers redact in threads, and a walk can be consumed only once
             self._files = tuple(self._files)
             return self._files
-
-    def _hide_copies(self, text: str) -> str:
-        for spelling in self.declared_secrets.find_copies(text.encode(errors="replace")):
-            text = text.replace(spelling, SENSITIVE_MARKER)
-        return text
 
 
 def _hide_rest_of_line(line: str) -> str:

@@ -2,8 +2,11 @@
 
 import pytest
 
+from interlock.approvals.framework.repositories import Snapshot
 from interlock.core.assessment.related_fields import list_related_lines
+from interlock.core.drafts.model import Draft, DraftFile, Hunk
 from interlock.core.redaction import Redactor
+from interlock.tools.iac.drafts.approval_check import check_and_preview_draft
 from interlock.tools.iac.drafts.preview import TreeComparison
 from interlock.tools.iac.drafts.review.assessment import assess_units_offline
 from interlock.tools.iac.drafts.review.related_fields import list_unit_related_lines
@@ -103,3 +106,17 @@ resource "aws_ecs_service" "api" { target = "app/${local.conn}@%s" }
     comparison = compare_trees({"prod/main.tf": code % "blue"}, {"prod/main.tf": code % "green"})
     (difference,) = comparison.build_preview().effects[0].differences
     assert (difference.before, difference.after) == ('"app/(hidden)@blue"', '"app/(hidden)@green"')
+
+
+def test_a_card_hides_the_copy_of_a_value_that_another_file_declares():
+    secret = "Xk3v" + "Rt8w" * 2
+    manifest = f"apiVersion: v1\nkind: ConfigMap\nmetadata:\n  name: web\ndata:\n  greeting: hello {secret}\n".encode()
+    files = {"db.yaml": f"kind: Secret\nstringData:\n  login: {secret}\n".encode(), "prod/web.yaml": manifest}
+    start = manifest.index(b"hello")
+    file = DraftFile.from_hunks("prod/web.yaml", manifest, [Hunk(start=start, end=start + 5, text="hi")])
+    draft = Draft(repository="infra", base_commit="", files=(file,))
+    preview = check_and_preview_draft(
+        Snapshot(files), draft, redact=Redactor().clean_text, environments=None, workspaces=None
+    )
+    assert secret not in preview.model_dump_json()
+    assert "+  greeting: hi <secret:sensitive>" in preview.files[0].diff

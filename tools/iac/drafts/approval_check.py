@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from functools import partial
@@ -12,10 +13,13 @@ from interlock.core.assessment.model import ChangeAssessment
 from interlock.core.drafts.model import Draft, apply_draft, restore_line_ends
 from interlock.core.drafts.preview import ChangePreview
 from interlock.core.errors import BadInput
+from interlock.core.formats.mappings import map_json_strings
 from interlock.core.policy.source_access import SourceFiles
 from interlock.core.redaction.markers import MARKER_PATTERN
 from interlock.core.text.linear_regex import compile_linear
 from interlock.core.text.path_patterns import build_path_filter, is_path_excluded
+from interlock.index.declared_secrets import DeclaredSecrets, collect_tree_secrets
+from interlock.index.sensitive_values import SensitiveNames
 from interlock.tools.iac.drafts.editing.addresses import ReadableText
 from interlock.tools.iac.drafts.editing.files import redact_file
 from interlock.tools.iac.drafts.preview import TreeComparison
@@ -60,22 +64,26 @@ def check_and_preview_draft(
     new_files = apply_draft(draft, snapshot.files)
     _require_no_refusal(list_draft_refusals(snapshot.files, new_files, snapshot.links))
     _require_no_refusal(draft.list_mode_refusals())
-    _require_visible_text(draft, new_files, redact)
+    old_shared_files = _omit_files(snapshot.files, excluded_paths)
+    secrets = collect_tree_secrets(old_shared_files, SensitiveNames())
+    _require_visible_text(draft, new_files, lambda text: secrets.hide_copies(redact(text)))
     build_preview = partial(
         _build_assessed_preview,
         redact=redact,
         environments=environments,
         workspaces=workspaces,
         namespace=namespace,
+        secrets=secrets,
     )
     full_comparison = TreeComparison.from_trees(snapshot.files, new_files, redact, setup=setup)
     comparison = full_comparison
     if excluded_paths:
-        old_shared_files = _omit_files(snapshot.files, excluded_paths)
         comparison = TreeComparison.from_trees(
             old_shared_files, _omit_files(new_files, excluded_paths), redact, setup=setup
         )
-    _require_no_refusal([redact(refusal) for refusal in list_rendered_refusals(comparison)])
+    _require_no_refusal(
+        [secrets.hide_copies(redact(refusal)) for refusal in list_rendered_refusals(comparison)]
+    )
     if excluded_paths and list_rendered_refusals(full_comparison):
         _require_no_refusal([f"{_EXCLUDED_PART}: it gains a hook or a source of code"])
     preview = build_preview(comparison)
@@ -117,6 +125,7 @@ def _build_assessed_preview(
     environments: Sequence[str] | None,
     workspaces: Workspaces | None,
     namespace: str,
+    secrets: DeclaredSecrets,
 ) -> ChangePreview:
     preview = comparison.build_preview(environments, workspaces)
     assessed_units = assess_units_offline(comparison.units, namespace)
@@ -134,7 +143,17 @@ def _build_assessed_preview(
     assessment = ChangeAssessment.from_findings(findings, namespaces)
     gaps = (*preview.gaps, *map(redact, assessed_units.gaps))
     related_lines = tuple(map(redact, list_unit_related_lines(comparison.units)))
-    return preview.model_copy(update={"assessment": assessment, "gaps": gaps, "related": related_lines})
+    preview = preview.model_copy(update={"assessment": assessment, "gaps": gaps, "related": related_lines})
+    return _hide_declared_copies(preview, secrets)
+
+
+def _hide_declared_copies(preview: ChangePreview, secrets: DeclaredSecrets) -> ChangePreview:
+    """This comes last, so that the rules have judged the real values."""
+    fields = preview.model_dump(mode="json")
+    hidden_fields = map_json_strings(fields, secrets.hide_copies)
+    return (
+        preview if hidden_fields == fields else ChangePreview.model_validate_json(json.dumps(hidden_fields))
+    )
 
 
 def _is_excluded(path: str, source_files: Sequence[SourceFiles]) -> bool:

@@ -15,12 +15,12 @@ from posixpath import join
 from interlock.core.drafts.model import EXECUTABLE_MODE, is_plain_path
 from interlock.core.errors import BadInput, NotServed, UnknownName
 from interlock.core.formats.secret_files import find_file_refusal_reason
+from interlock.index.declared_secrets import SENSITIVE_MARKER
 from interlock.index.folder import walk_source_files
 from interlock.index.git import repository_of
 from interlock.index.git.forge_links import find_local_clone
 from interlock.index.git.revisions import read_blobs
 from interlock.index.ignored_paths import IgnoredPaths
-from interlock.index.source_redactor import SENSITIVE_MARKER
 from interlock.tools.iac.drafts.editing.files import redact_file
 from interlock.tools.iac.drafts.editing.view import FileView
 from interlock.tools.iac.repositories.trees import (

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from interlock.index.declared_secrets import DeclaredSecrets, collect_marked_values, read_declared_secrets
+from interlock.index.declared_secrets import DeclaredSecrets, collect_tree_secrets
 from interlock.index.git.past_secrets import add_earlier_values
 from interlock.index.sensitive_values import SensitiveNames, hide_sensitive_values
 from interlock.tools.iac.drafts.editing.files import redact_file
@@ -24,12 +24,9 @@ def hide_declared_copies(
     Number the markers, so that a change remains one.
     """
     marks = SensitiveNames()
-    parts = []
-    for files in (trees.before, trees.after):
-        marks.add_files(files)
-        side_secrets = DeclaredSecrets.from_parts(read_declared_secrets(path, files[path]) for path in files)
-        parts.append(side_secrets.add_file_values(files))
-    own_secrets = DeclaredSecrets.from_parts([*parts, collect_marked_values(marks)])
+    own_secrets = DeclaredSecrets.from_parts(
+        collect_tree_secrets(files, marks) for files in (trees.before, trees.after)
+    )
     repository.redact_source.add_past_secrets(own_secrets)
     add_earlier_values(
         repository.redact_source,
