@@ -1,17 +1,17 @@
-"""Reads the address and the pinned commit of each submodule of a commit."""
+"""Reads the address and the pinned commit of each submodule of a commit, and opens those that are checked out."""
 
 from __future__ import annotations
 
 from collections.abc import Mapping
-from posixpath import join
+from dataclasses import replace
 
 from interlock.core.errors import InterlockError
 from interlock.core.formats.git_submodules import SUBMODULES_FILE_NAME, map_submodule_urls
 from interlock.core.formats.missing_paths import UNFETCHED_SUBMODULE, MissingPath
 from interlock.index.git.forge_links import find_local_clone
-from interlock.index.git.repository import Repository, read_metadata
+from interlock.index.git.repository import Repository, read_metadata, repository_of
 from interlock.index.git.revisions import read_blobs
-from interlock.index.git.tree_entries import TreeEntry, list_tree_entries
+from interlock.index.git.tree_entries import TreeEntry
 
 SUBMODULE_MODE = "160000"
 _MAX_FILE_BYTES = 200_000
@@ -32,22 +32,23 @@ def list_submodules(repository: Repository, entries: Mapping[str, TreeEntry]) ->
     ]
 
 
-def map_pinned_blobs(repository: Repository, path: str, commit: str) -> dict[str, str]:
-    """Return the blob of each file that a submodule has at `commit`, by its path in `repository`.
+def open_submodule(repository: Repository, path: str) -> Repository | None:
+    """Return the submodule at the commit that is checked out, or None if there is no readable one.
 
-    Return nothing unless Git keeps the submodule's data inside that of `repository`, because `.git` can name any folder.
+    A `.git` file can name any folder, so it is followed only into the data of `repository`.
     """
     root = repository.root / path
-    git_dir = (root / read_metadata(root / ".git").removeprefix("gitdir:").strip()).resolve()
-    if not git_dir.is_relative_to(repository.git_dir.resolve()):
-        return {}
-    submodule = Repository(git_dir=git_dir, common_dir=git_dir, root=root, commit=commit)
+    dot_git = root / ".git"
+    git_dir = (root / read_metadata(dot_git).removeprefix("gitdir:").strip()).resolve()
+    if root.resolve() != root:
+        return None
     try:
-        entries = list_tree_entries(submodule, commit)
-    except InterlockError:  # the commit is not fetched
-        return {}
-    blobs = {name: entry.blob for name, entry in entries.items()}
-    for name, entry in entries.items():
-        if entry.mode == SUBMODULE_MODE:
-            blobs |= map_pinned_blobs(submodule, name, entry.blob)
-    return {join(path, name): blob for name, blob in blobs.items()}
+        if dot_git.is_dir():
+            return repository_of(root)
+        if not git_dir.is_relative_to(repository.git_dir.resolve()):
+            return None
+        submodule = Repository(git_dir=git_dir, common_dir=git_dir, root=root, commit="HEAD")
+        commit = submodule.read("rev-parse", "--verify", "HEAD^{commit}")
+    except InterlockError:
+        return None
+    return replace(submodule, commit=commit.decode().strip())

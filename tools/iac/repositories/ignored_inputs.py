@@ -20,6 +20,7 @@ from interlock.core.hcl.terragrunt_configs import UNIT_FILE
 from interlock.index.folder import SourceFile, walk_source_files
 from interlock.index.ignored_paths import IgnoredPaths
 from interlock.index.sources import read_supported_file
+from interlock.tools.iac.rendering.basis.unknowns import build_placeholder
 from interlock.tools.iac.rendering.settings import RenderingSettings
 
 _TERRAFORM_PATTERNS = (
@@ -28,9 +29,18 @@ _TERRAFORM_PATTERNS = (
 )
 _CHART_PATTERNS = ("values.yaml", "charts/**", "templates/*.yaml")
 _CHART_FILE_READ_PATTERN = re.compile(rb'\.Files\.\w++[^"}]*+"([^"\n]*+)"')
+_COMPUTED_FILE_READ_PATTERN = re.compile(rb'\.Files\b(?!\.(?:Get|GetBytes|Lines) ")')
+_GLOB_PATTERN = re.compile(rb'\.Files\.Glob "([^"\n]*\*\*[^"\n]*)"')
+_PATH_PATTERN = re.compile(rb"[\w./@+-]+")
+_PARSED_SUFFIXES = (*CODE_FILE_SUFFIXES, *VARIABLE_FILE_SUFFIXES, ".hcl", ".yaml", ".yml", ".json", ".gotmpl")
 _ANSIBLE_FOLDERS = ("group_vars", "host_vars")
 _PLACEHOLDER_PATTERN = re.compile(r"\{[^{}]*+\}")
 _EVERYTHING = ("**",)
+_UNREAD_CONTENT = build_placeholder("unread file").encode()
+
+
+class _UnreadInput(SourceFile):
+    """A file that code may open, but that nothing names. Its content is unknown."""
 
 
 class PathSelection:
@@ -89,12 +99,16 @@ def find_ignored_inputs(
         }
         inputs |= new_inputs
         new_files = read_input_files(root, new_inputs.values())
-    return list(inputs.values())
+    chart_inputs = {file.path: file for file in _iter_chart_inputs(ignored_paths, files)}
+    return [file for file in (chart_inputs | inputs).values() if is_included(file.path)]
 
 
 def read_input_files(root: Path, inputs: Iterable[SourceFile]) -> dict[str, bytes]:
     """Return the unredacted content of those that tools may read."""
-    contents = {file.path: read_supported_file(root, file) for file in inputs}
+    contents = {
+        file.path: _UNREAD_CONTENT if isinstance(file, _UnreadInput) else read_supported_file(root, file)
+        for file in inputs
+    }
     return {path: content for path, content in contents.items() if isinstance(content, bytes)}
 
 
@@ -104,6 +118,33 @@ def list_declared_patterns(settings: RenderingSettings, repository_folders: Iter
     templates += (template for root in settings.roots for template in root.variables)
     patterns = [_PLACEHOLDER_PATTERN.sub("*", template.removesuffix("?")) for template in templates]
     return [join(folder, pattern) for folder in repository_folders for pattern in patterns]
+
+
+def _iter_chart_inputs(ignored_paths: IgnoredPaths, files: Files) -> Iterator[SourceFile]:
+    """Yield the ignored files of the charts that compute a file's name. Helm takes a missing file for an empty one."""
+    templates_by_chart: dict[str, bytes] = {}
+    for path, content in files.items():
+        parent, separator, _ = f"/{path}".rpartition("/templates/")
+        chart_folder = parent.removeprefix("/")
+        is_template = separator and join(chart_folder, CHART_FILE_NAME) in files
+        if is_template and _COMPUTED_FILE_READ_PATTERN.search(content):
+            templates_by_chart[chart_folder] = templates_by_chart.get(chart_folder, b"") + content
+    if not templates_by_chart:
+        return
+    values_text = b" ".join(
+        files[path] for path in files if "values" in path and path.endswith(_PARSED_SUFFIXES)
+    )
+    value_words = {word.decode() for word in _PATH_PATTERN.findall(values_text)}
+    for folder, templates in templates_by_chart.items():
+        deep_globs = [glob.decode(errors="replace") for glob in _GLOB_PATTERN.findall(templates)]
+        for file in walk_source_files(
+            ignored_paths.root, [], ignored_paths.has_path, folder=folder, is_ignored=lambda _path: False
+        ):
+            name = file.path.removeprefix(join(folder, ""))
+            if {name, basename(name)} & value_words or any(fnmatchcase(name, glob) for glob in deep_globs):
+                yield file
+            elif not name.endswith(_PARSED_SUFFIXES):  # those could count as further values or code
+                yield _UnreadInput(file.path, file.resolved_parts, file.change_stamp)
 
 
 def _iter_read_patterns(files: Files, path: str, unit_folders: list[str]) -> Iterator[str]:

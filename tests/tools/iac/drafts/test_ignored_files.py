@@ -11,7 +11,7 @@ from interlock.index.ignored_paths import IgnoredPaths
 from interlock.replay.manifest import Replay
 from interlock.surfaces.cli.local_discovery import find_runbook_and_terraform_folders
 from interlock.tools.iac.drafts.review.report import ChangeReview
-from interlock.tools.iac.repositories.ignored_inputs import find_ignored_inputs
+from interlock.tools.iac.repositories.ignored_inputs import find_ignored_inputs, read_input_files
 from interlock.tools.iac.terraform.setup.survey import scan_terraform_repository
 from interlock.tools.knowledge.folders import KnowledgeSource
 from interlock.tools.knowledge.library import KnowledgeBase
@@ -140,13 +140,22 @@ def test_a_file_that_is_no_longer_tracked_is_not_quoted(call_tool, repository):
 def test_a_chart_is_computed_with_the_ignored_files_that_its_templates_open(repository):
     template = '{{ .Files.Get "a.local.json" }} {{ (.Files.Glob "scratch/*.json").AsConfig }}\n'
     template += '{{ $.Files.Get (printf "%s/%s" .x .y) }} {{ .Files.Get (printf "b/%s.local.json" .z) }}'
-    chart_files = {"shop/Chart.yaml": b"name: shop", "shop/templates/deep/files.yaml": template.encode()}
+    template += '{{ .Files.Get .Values.file }} {{ (.Files.Glob "conf/**.ini").AsConfig }}'
+    chart_files = {
+        "shop/Chart.yaml": b"name: shop",
+        "shop/templates/deep/files.yaml": template.encode(),
+        "prod/values.yaml": b"file: scratch/f.yaml",
+    }
     commit_files(repository, FILES | chart_files)
     opened_paths = {"shop/a.local.json", "shop/scratch/c.json", "shop/b/d.local.json"}
-    other_paths = {"a.local.json", "shop/.env", "shop/e.local.json", "shop/scratch/notes.md"}
-    write_files(repository, dict.fromkeys(opened_paths | other_paths, "{}"))
+    opened_paths |= {"shop/scratch/f.yaml", "shop/conf/deep/g.local.ini"}
+    unknown_paths = {"shop/.env", "shop/scratch/notes.md"}
+    other_paths = {"a.local.json", "shop/e.local.json", "shop/values.local.yaml"}
+    write_files(repository, dict.fromkeys(opened_paths | unknown_paths | other_paths, "{}"))
     inputs = find_ignored_inputs(IgnoredPaths(repository), chart_files, lambda _path: True)
-    assert {file.path for file in inputs} == opened_paths
+    contents = read_input_files(repository, inputs)
+    assert contents.keys() == opened_paths | unknown_paths
+    assert {path for path in contents if contents[path] == b"{}"} == opened_paths
 
 
 @pytest.mark.parametrize(
@@ -177,7 +186,7 @@ def test_a_worktree_with_submodules_has_the_changes_that_git_sees(calls, reposit
         review = calls(library).call_tool("iac_review", {"code_only": True}).parse_data(ChangeReview)
         return [file.path for file in review.preview.files]
 
-    commit_files(tmp_path / "inner", {"guide.md": "# Guide\n"})
+    commit_files(tmp_path / "inner", {"guide.md": "# Guide\n", "old.md": "# Old\n"})
     for folder, submodule_name in ((tmp_path / "outer", "inner"), (repository, "outer")):
         commit_files(folder, FILES)
         run_submodule_command(folder, "add", tmp_path / submodule_name, submodule_name)
@@ -187,8 +196,12 @@ def test_a_worktree_with_submodules_has_the_changes_that_git_sees(calls, reposit
         run_submodule_command(folder, "update", "--init", "--recursive")
         write_files(folder, {"runbooks/zircon.md": "# Edited\n", "outer/.env": "MODE=private\n"})
         assert list_changed_paths(folder) == ["runbooks/zircon.md"]
+    (repository / "outer/inner/old.md").unlink()
+    assert list_changed_paths(repository) == ["outer/inner/old.md", "runbooks/zircon.md"]
+    commit_files(repository / "outer/inner", {})
     write_files(repository, {"outer/inner/guide.md": "# Edited\n"})
-    assert "outer/inner/guide.md" in list_changed_paths(repository)
+    changed_paths = ["outer/inner/guide.md", "outer/inner/old.md", "runbooks/zircon.md"]
+    assert list_changed_paths(repository) == changed_paths
 
 
 def test_init_proposes_no_ignored_folder(repository):

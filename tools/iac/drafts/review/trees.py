@@ -5,16 +5,18 @@ from __future__ import annotations
 import os
 import re
 from collections.abc import Iterator
+from contextlib import suppress
 from dataclasses import dataclass, field
 from posixpath import dirname, join, normpath
 
-from interlock.core.errors import BadInput
+from interlock.core.errors import BadInput, InterlockError
 from interlock.core.formats.file_tree import Files, is_in_folder, join_repository_path
 from interlock.core.formats.missing_paths import (
     UNRESTORED_LINK,
     MissingPath,
     add_linked_paths,
     list_excluded_variable_files,
+    move_missing_paths,
 )
 from interlock.core.formats.secret_files import find_file_refusal_reason
 from interlock.core.text.wording import format_count
@@ -23,8 +25,8 @@ from interlock.index.git import Repository
 from interlock.index.git.clean_files import collect_clean_paths
 from interlock.index.git.clone import MAX_FILE_BYTES, MAX_FILES
 from interlock.index.git.revisions import read_blobs
-from interlock.index.git.submodules import SUBMODULE_MODE, list_submodules, map_pinned_blobs
-from interlock.index.git.tree_entries import TreeEntry, has_blob_id, list_tree_entries
+from interlock.index.git.submodules import SUBMODULE_MODE, list_submodules, open_submodule
+from interlock.index.git.tree_entries import TreeEntry, list_tree_entries
 from interlock.index.ignored_paths import IgnoredPaths
 from interlock.tools.iac.drafts.editing.repository import DraftRepository
 from interlock.tools.iac.drafts.review.ranges import CommitRange
@@ -57,13 +59,29 @@ class _Tree:
     submodules: tuple[MissingPath, ...]
     blobs: dict[str, str] = field(default_factory=dict)
 
+    def map_pins(self) -> dict[str, str]:
+        """Return the commit of each submodule by its path."""
+        entries = self.unread.items()
+        return {path: entry.blob for path, entry in entries if entry and entry.mode == SUBMODULE_MODE}
+
+    def replace_pin(self, path: str, submodule_tree: _Tree) -> None:
+        del self.unread[path]
+        other_submodules = (submodule for submodule in self.submodules if submodule.path != path)
+        self.submodules = (*other_submodules, *submodule_tree.submodules)
+        self.files |= submodule_tree.files
+        self.links |= submodule_tree.links
+        self.unread |= submodule_tree.unread
+        self.blobs |= submodule_tree.blobs
+
 
 def read_changed_trees(repository: DraftRepository, git: Repository, commits: CommitRange) -> ChangedTrees:
     contents: dict[str, bytes] = {}
     before = _read_commit(repository, git, commits.base, contents)
     after = _read_commit(repository, git, commits.head or git.commit, contents)
     if not commits.head and not repository.named.source.git:
-        after = _read_work_tree(repository, git, after)
+        clean_paths = collect_clean_paths(git)
+        clean_paths |= _read_submodules(repository, git, before, after, contents)
+        after = _read_work_tree(repository, git, after, clean_paths)
     changed_count = len({path for path, _ in before.files.items() ^ after.files.items()})
     if changed_count > MAX_CHANGED_FILES:
         raise BadInput(
@@ -113,10 +131,11 @@ def _list_missing_paths(repository: DraftRepository, tree: _Tree) -> tuple[Missi
 
 
 def _read_commit(
-    repository: DraftRepository, git: Repository, commit: str, contents: dict[str, bytes]
+    repository: DraftRepository, git: Repository, commit: str, contents: dict[str, bytes], folder: str = ""
 ) -> _Tree:
-    """`contents` has the blobs that were read already, and gets the others."""
-    entries = list_tree_entries(git, "--long", commit)
+    """`contents` has the blobs that were read already, and gets the others. A submodule has a `folder`."""
+    own_entries = list_tree_entries(git, "--long", commit)
+    entries = {join(folder, path): entry for path, entry in own_entries.items()}
     prefix = join(repository.prefix, "")
     shared_entries = {
         path: entry
@@ -129,9 +148,8 @@ def _read_commit(
     require_small_tree(len(shared_entries), sum(entry.size or 0 for entry in shared_entries.values()))
     new_blobs = {entry.blob for entry in shared_entries.values()} - contents.keys()
     contents |= read_blobs(git, sorted(new_blobs), MAX_FILE_BYTES)
-    submodules = tuple(
-        entry for entry in list_submodules(git, entries) if not repository.is_hidden(entry.path)
-    )
+    all_submodules = move_missing_paths(list_submodules(git, own_entries), new_folder=folder)
+    submodules = tuple(entry for entry in all_submodules if not repository.is_hidden(entry.path))
     tree = _Tree({}, {}, {}, submodules)
     for path, entry in entries.items():
         if path not in shared_entries or entry.blob not in contents:
@@ -144,13 +162,39 @@ def _read_commit(
     return tree
 
 
-def _read_work_tree(repository: DraftRepository, git: Repository, committed: _Tree) -> _Tree:
+def _read_submodules(
+    repository: DraftRepository, git: Repository, before: _Tree, after: _Tree, contents: dict[str, bytes]
+) -> set[str]:
+    """Replace the pins of the checked-out submodules by their files, because the work tree has those.
+
+    Return the paths that are clean in them.
+    """
+    clean_paths: set[str] = set()
+    pending_paths = list(after.map_pins())
+    for path in pending_paths:
+        submodule = open_submodule(git, path)
+        if submodule is None:
+            continue
+        new_tree = _read_commit(repository, submodule, submodule.commit, contents, folder=path)
+        after.replace_pin(path, new_tree)
+        pending_paths += new_tree.map_pins()
+        clean_paths.update(join(path, name) for name in collect_clean_paths(submodule))
+        if old_commit := before.map_pins().get(path):
+            with suppress(InterlockError):  # a shallow clone lacks the commit, and the pin gives a gap
+                old_tree = _read_commit(repository, submodule, old_commit, contents, folder=path)
+                before.replace_pin(path, old_tree)
+    for tree in (before, after):
+        require_small_tree(len(tree.files), sum(map(len, tree.files.values())))
+    return clean_paths
+
+
+def _read_work_tree(
+    repository: DraftRepository, git: Repository, committed: _Tree, clean_paths: set[str]
+) -> _Tree:
     paths = {join(repository.prefix, path) for path in repository.list_working_paths()}
     ignored_paths = IgnoredPaths(git.root)
     paths.update(list(_iter_hidden_files(repository, ignored_paths, committed, paths)))
-    paths -= _collect_pinned_paths(git, committed, paths)
     tree = _Tree({}, {}, committed.unread, committed.submodules)
-    clean_paths = collect_clean_paths(git)
     for path in paths.union(committed.files, committed.links) - committed.unread.keys():
         if ignored_paths.has_path(path):  # after `git rm --cached`, or in a source that is ignored as a whole
             continue
@@ -171,32 +215,6 @@ def _read_work_tree(repository: DraftRepository, git: Repository, committed: _Tr
         except OSError, RuntimeError:
             tree.unread[path] = None
     return tree
-
-
-def _collect_pinned_paths(git: Repository, committed: _Tree, paths: set[str]) -> set[str]:
-    """Return the files of the unedited submodules. Their pins stand for them, as in a commit."""
-    pinned_paths = set()
-    for submodule in committed.submodules:
-        submodule_paths = {path for path in paths if is_in_folder(path, submodule.path)}
-        if submodule_paths and _is_submodule_unedited(git, submodule, submodule_paths):
-            pinned_paths |= submodule_paths
-    return pinned_paths
-
-
-def _is_submodule_unedited(git: Repository, submodule: MissingPath, paths: set[str]) -> bool:
-    """Return whether each of these files on the disk is as the pinned commit has it."""
-    blobs = map_pinned_blobs(git, submodule.path, submodule.commit)
-    try:
-        for path in paths:
-            file = git.root / path
-            if file.resolve() != file:  # the file behind a link is compared by its own path
-                continue
-            is_comparable = path in blobs and file.stat().st_size <= MAX_FILE_BYTES
-            if not is_comparable or not has_blob_id(file.read_bytes(), blobs[path]):
-                return False
-    except OSError:
-        return False
-    return True
 
 
 def _iter_hidden_files(
