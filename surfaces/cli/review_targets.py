@@ -17,6 +17,7 @@ from interlock.core.errors import BadInput, NotFound, NotServed
 from interlock.index.git import Repository, repository_of
 from interlock.index.git.base_files import ReviewBase, find_clone_root
 from interlock.index.git.revisions import find_merge_base
+from interlock.index.ignored_paths import IgnoredPaths
 from interlock.tools.iac.terraform.plan.document import read_plan_file
 
 _SOURCE_SUFFIXES = (".tf", ".tofu", ".tfvars", ".hcl", ".tf.json", ".tfvars.json", ".yaml", ".yml", ".tpl")
@@ -69,6 +70,12 @@ def _expand_file(path: Path, base: ReviewBase, *, is_source: bool) -> ShortForm 
     file = git.inside(path)
     if not (is_source or git.read("ls-tree", git.commit, "--", file)):
         return None
+    if path.exists() and IgnoredPaths(git.root).has_path(file):
+        raise BadInput(
+            f"Git ignores {file}, so it is part of no change and has no earlier version to compare with",
+            hint="to judge the code as it is with this file, name the code's folder: interlock review DIR\n"
+            "`interlock values` shows the values that result; `git add --force` makes the file part of the change",
+        )
     return ShortForm(git.root, _list_latest_changes(git, base), file)
 
 

@@ -94,6 +94,14 @@ def test_edits_that_undo_the_branch_leave_no_change(interlock, clone):
     assert "found no change" in interlock("review", *GATE).err
 
 
+def test_a_named_file_that_git_ignores_is_not_called_unchanged(interlock, clone):
+    commit_files(clone, {".gitignore": "*.tfvars\n"})
+    (clone / "cloud/own.tfvars").write_text("size = 1\n")
+    result = interlock("review", "cloud/own.tfvars", *GATE)
+    assert result.code == 2
+    assert "Git ignores cloud/own.tfvars" in result.err
+
+
 def test_a_review_of_the_wrong_thing_names_the_right_command(interlock, clone):
     commit_on_branch(clone)
     run_git(clone, "switch", "-q", "main")
