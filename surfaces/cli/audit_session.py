@@ -29,7 +29,7 @@ from interlock.core.settings.load import resolve_state_dir
 from interlock.core.store import Store, open_configured_store
 from interlock.core.store.retention import Retention
 from interlock.surfaces.cli.options import load_cli_settings
-from interlock.surfaces.cli.state_folder import open_state_dir
+from interlock.surfaces.cli.state_folder import open_state
 from interlock.surfaces.demo.folder import DemoFolder
 
 if TYPE_CHECKING:
@@ -139,8 +139,7 @@ def open_audit_session(
             settings = Settings({})
             directory = demo_folder.state_dir
         else:
-            settings = load_cli_settings(config)
-            directory = stack.enter_context(open_state_dir(settings))
+            settings, directory = stack.enter_context(open_state(load_cli_settings(config)))
         store = open_configured_store(settings, directory, must_exist=must_exist)
         stack.callback(store.close)
         yield AuditSession(settings, store, directory)

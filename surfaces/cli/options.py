@@ -289,17 +289,16 @@ def open_cli_runtime(
     """Open the runtime that these command-line options describe. `settings` replaces `config` and `flags`."""
     from interlock.agent.runtime import open_runtime
     from interlock.core.settings.load import resolve_cache_dir
-    from interlock.surfaces.cli.state_folder import open_state_dir
+    from interlock.surfaces.cli.state_folder import open_state
 
     for folder in knowledge:
         if not folder.is_dir():
             raise BadInput(f"--knowledge {folder} is not a folder")
-    settings = settings or load_cli_settings(config, flags)
     with (
         open_replay_folder(replay) if replay else nullcontext() as replay_dir,
-        open_state_dir(settings) as state_dir,
+        open_state(settings or load_cli_settings(config, flags)) as (runtime_settings, state_dir),
         open_runtime(
-            settings,
+            runtime_settings,
             principal=local_principal(),
             replay=replay_dir,
             cluster_url=cluster_url,

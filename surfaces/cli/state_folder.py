@@ -16,7 +16,7 @@ import click
 
 from interlock.core.settings import Settings
 from interlock.core.settings.load import resolve_state_dir
-from interlock.core.store import SQLITE_FILE
+from interlock.core.store import SQLITE_FILE, build_database_url
 from interlock.core.store.settings import StoreSettings
 
 LOOKING_COMMANDS = (
@@ -39,14 +39,27 @@ LOOKING_COMMANDS = (
 
 
 @contextmanager
-def open_state_dir(settings: Settings) -> Iterator[Path]:
-    """Yield the state folder, or a temporary one if the running command only looks and no database exists yet."""
-    state_dir = resolve_state_dir(os.environ)
-    if _get_command_name() in LOOKING_COMMANDS and _would_create_database(settings, state_dir):
+def open_state(settings: Settings) -> Iterator[tuple[Settings, Path]]:
+    """Yield the settings and the state folder to use.
+
+    If the running command only looks and no database exists yet, they lead to a temporary one.
+    """
+    if _get_command_name() in LOOKING_COMMANDS and _would_create_database(settings):
         with TemporaryDirectory(prefix="interlock-state-") as temporary_dir:
-            yield Path(temporary_dir)
+            yield settings.replace_raw_value(("store", "url"), None), Path(temporary_dir)
     else:
-        yield state_dir
+        yield settings, resolve_state_dir(os.environ)
+
+
+def find_database_file(settings: Settings) -> Path | None:
+    """Return where the SQLite database is or will be. Return None for a database on a server or in memory."""
+    store_settings = settings.get_section(StoreSettings)
+    if not store_settings.url:
+        return resolve_state_dir(os.environ) / SQLITE_FILE
+    url = build_database_url(store_settings)
+    if url.get_backend_name() != "sqlite" or not url.database or url.database == ":memory:":
+        return None
+    return Path(url.database).absolute()
 
 
 def _get_command_name() -> str:
@@ -54,9 +67,12 @@ def _get_command_name() -> str:
     return context.command_path.removeprefix(context.find_root().command_path).strip() if context else ""
 
 
-def _would_create_database(settings: Settings, state_dir: Path) -> bool:
-    """A folder that cannot be written stays in use, so that the command reports it."""
-    if settings.get_section(StoreSettings).url or (state_dir / SQLITE_FILE).exists():
+def _would_create_database(settings: Settings) -> bool:
+    """A place where no database can be created stays in use, so that the command reports it."""
+    database_file = find_database_file(settings)
+    if database_file is None or database_file.exists():
         return False
-    nearest_path = next(filter(Path.exists, (state_dir, *state_dir.absolute().parents)))
+    nearest_path = next(filter(Path.exists, database_file.absolute().parents))
+    if settings.get_section(StoreSettings).url and nearest_path != database_file.parent:
+        return False  # Only the state folder is created on demand.
     return nearest_path.is_dir() and os.access(nearest_path, os.W_OK)

@@ -167,7 +167,9 @@ def verify(
     if not verification.intact:
         raise InterlockError(
             f"the audit log failed verification: {verification.problem}",
-            hint="download it again" if file else "save an unchanged copy of the database",
+            hint="download it again, or export it without --names and --since"
+            if file
+            else "save an unchanged copy of the database",
         )
 
 

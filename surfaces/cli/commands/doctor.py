@@ -136,15 +136,17 @@ def _list_upgrade_notes(runtime: Runtime, releases: list[ReleaseNotes] | None) -
     return notes
 
 
-def _describe_missing_database(runtime: Runtime, findings: list[Health]) -> list[Health]:
+def _describe_missing_database(runtime: Runtime, config: Path | None, findings: list[Health]) -> list[Health]:
     """Do not name the temporary database on which the checks run until a real one exists."""
+    from interlock.core.settings import load_settings
     from interlock.core.settings.load import resolve_state_dir
+    from interlock.surfaces.cli.state_folder import find_database_file
 
-    state_dir = resolve_state_dir(os.environ)
-    if runtime.demo or runtime.state_dir == state_dir:
+    if runtime.demo or runtime.state_dir == resolve_state_dir(os.environ):
         return findings
+    database_file = find_database_file(load_settings(config))
     detail_by_name = {
-        "store": f"no database yet; the first question creates it in {state_dir}",
+        "store": f"no database yet; the first question creates {database_file}",
         "record": "no records yet",
     }
     return [
@@ -214,7 +216,8 @@ def _run_health_checks(
 
     try:
         with runtime_options.open_runtime() as runtime, finish_plan_trials():
-            findings = _describe_missing_database(runtime, collect_health_findings(runtime, ask_models=True))
+            findings = collect_health_findings(runtime, ask_models=True)
+            findings = _describe_missing_database(runtime, runtime_options.config, findings)
             findings += _list_upgrade_notes(runtime, releases)
             if dismiss_notes and not runtime.store_problem:
                 with runtime.store.write() as connection:

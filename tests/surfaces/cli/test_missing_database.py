@@ -45,6 +45,15 @@ def test_a_command_that_only_looks_leaves_no_database_to_back_up(interlock, tmp_
     assert interlock("store", "backup", "night.backup").code != 0
 
 
+def test_the_doctor_names_the_database_of_the_settings_and_does_not_create_it(
+    interlock, tmp_path, monkeypatch
+):
+    path = tmp_path / "named.db"
+    monkeypatch.setenv("INTERLOCK_STORE__URL", f"sqlite:///{path}")
+    assert f"creates {path}" in interlock("doctor").out
+    assert not path.exists()
+
+
 def test_a_backup_names_its_database(interlock, tmp_path):
     migrated(tmp_path / "state")
     assert f"from {tmp_path}/state/interlock.db" in interlock("store", "backup", "night.backup").out
