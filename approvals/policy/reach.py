@@ -138,6 +138,8 @@ class _AddressBook:
         # Only its namespace tells `api.shop` and `api-0.api.shop` from `example.com`.
         elif len(labels) in (2, 3) and labels[-1] != own_namespace and self._has_namespace(labels[-1]):
             yield labels[-1]
+        elif len(labels) > 3:  # A cloud gives its load balancers such long names.
+            yield from self._namespaces_by_balancer_name.get(".".join(labels), ())
 
     def _has_namespace(self, name: str) -> bool:
         if name:
@@ -154,10 +156,23 @@ class _AddressBook:
         return ""
 
     @cached_property
+    def _services(self) -> tuple[KubeObject, ...]:
+        return tuple(self.cluster.list_objects("services", limit=None).objects)
+
+    @cached_property
+    def _namespaces_by_balancer_name(self) -> dict[str, set[str]]:
+        namespaces_by_name: dict[str, set[str]] = {}
+        for service in self._services:
+            for balancer in service.get_children("status", "loadBalancer", "ingress"):
+                name = balancer.get_text("hostname").lower()
+                namespaces_by_name.setdefault(name, set()).add(service.namespace)
+        return namespaces_by_name
+
+    @cached_property
     def _namespaces_by_ip(self) -> dict[IpAddress, set[str]]:
         """A field selector finds only a pod's first address, so all pods are listed."""
         owned_addresses: list[tuple[str, str]] = []
-        for service in self.cluster.list_objects("services", limit=None).objects:
+        for service in self._services:
             owned_addresses += [(text, service.namespace) for text in _list_service_ips(service)]
         for pod in self.cluster.list_objects("pods", limit=None).objects:
             owned_addresses += [(text, pod.namespace) for text in _list_status_ips(pod, "podIP")]

@@ -17,6 +17,9 @@ from interlock.core.clusters.addresses import ADDRESS_VARIABLE_PATTERN, Setting,
 
 IpAddress = IPv4Address | IPv6Address
 _WORD_PATTERN = re.compile(r"[\w.-]+")
+_VARIABLE_PATTERN = re.compile(r"[$%]\w+")
+# As an entry of its own, such as in NO_PROXY, the cluster's domain names no host.
+_BARE_DOMAIN_PATTERN = re.compile(r"(?<![^\s,|*=])\.?(?:svc|(?:svc\.)?cluster\.local)\.?(?![^\s,|])")
 _IPV4_PATTERN = re.compile(r"(?<![\d.])\d{1,4}(?:\.\d{1,4}){3}(?!\d)")
 _IPV6_PATTERN = re.compile(r"(?<!\w)[0-9a-f]{0,4}:[0-9a-f]{0,4}:[0-9a-f:.]{0,45}+(?!\w)")
 # The C library also accepts 167772169, 0xa000009 and 10.9. Only their place tells them from other numbers.
@@ -28,7 +31,8 @@ _FIRST_ROUTED_ADDRESS = IPv4Address("1.0.0.0")
 def iter_possible_addresses(setting: Setting) -> Iterator[str | IpAddress]:
     """Yield each IP address, and each host name in lower case and without a final dot."""
     text = unquote(setting.value).lower()
-    for word in _WORD_PATTERN.findall(text):
+    literal_text = _VARIABLE_PATTERN.sub("$", _BARE_DOMAIN_PATTERN.sub("", text))
+    for word in _WORD_PATTERN.findall(literal_text):
         name = word.rstrip(".")
         if "." in name and not name.replace(".", "").isdigit():
             yield name

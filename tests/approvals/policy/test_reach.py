@@ -82,7 +82,7 @@ def board():
         board.put("namespaces", "", name)
     board.put("services", "billing", "db", spec={"clusterIP": "10.0.0.1"})
     addresses = {"clusterIPs": ["10.0.0.4", "fd00::9"], "externalIPs": ["192.0.2.4"]}
-    balancer = {"loadBalancer": {"ingress": [{"ip": "192.0.2.5"}]}}
+    balancer = {"loadBalancer": {"ingress": [{"ip": "192.0.2.5"}, {"hostname": "a1.elb.cloud.example"}]}}
     board.put("services", "billing", "dual", spec=addresses, status=balancer)
     status = {"podIP": "10.0.0.2", "podIPs": [{"ip": "10.0.0.2"}, {"ip": "fd00:1::2"}], "hostIP": "10.9.0.1"}
     board.put("pods", "mail", "smtp", status=status)
@@ -118,6 +118,14 @@ def collect_namespaces(board, before, after):
         ("shop-0.shop", {"billing"}),
         ("api..svc", {""}),
         ("api.$(NAMESPACE).svc", {""}),
+        ("api.$NAMESPACE.svc", {""}),
+        ("api.${NAMESPACE}.svc.cluster.local", {""}),
+        ("api.%s.svc:80", {""}),
+        ("localhost,.svc,.svc.cluster.local,*.cluster.local", set()),
+        ("--cluster-domain=cluster.local", set()),
+        (".svc,.office.svc.cluster.local", {"office"}),
+        ("https://A1.elb.cloud.example/", {"billing"}),
+        ("https://b2.elb.cloud.example/", set()),
         ("api.office.cluster.local", {""}),
         ("$(SERVICE).office", {"office"}),
         ("localhost-proxy.office", {"office"}),
