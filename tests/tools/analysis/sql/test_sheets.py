@@ -208,6 +208,11 @@ def test_the_column_after_a_secret_keeps_its_name(name, key):
 
 
 @pytest.mark.parametrize("first_row", ["password,Hunter2abc9", "api_key,quiltedharbour"])
-def test_a_list_of_settings_shows_no_secret_as_a_column_name(first_row):
-    types, _, _ = read_sheet(f"{first_row}\nuser,bob\nport,5432\n")
+@pytest.mark.parametrize(
+    "names",
+    [("user", "port"), ("s3_bucket", "k8s_s3_port"), ("S3BucketName", "OAuth2Id"), ("db:user", "größe")],
+)
+def test_a_list_of_settings_shows_no_secret_as_a_column_name(first_row, names):
+    types, _, notes = read_sheet(f"{first_row}\n{names[0]},bob\n{names[1]},5432\n")
     assert list(types)[1].startswith("<secret:")
+    assert any("#2" in note for note in notes)

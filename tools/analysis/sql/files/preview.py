@@ -10,6 +10,7 @@ from collections import deque
 from collections.abc import Iterable, Sequence
 from itertools import islice
 
+from interlock.core.redaction.marker_numbers import remove_marker_numbers
 from interlock.core.text.wording import format_count, truncate_with_ellipsis
 from interlock.tools.analysis.sql.files.packing import PackedTable
 
@@ -66,7 +67,8 @@ def _has_number(cells: Sequence[object]) -> bool:
 
 def _summarize_row(row: Sequence[object], other_row: Sequence[object], used_indexes: Sequence[int]) -> str:
     """A wide row keeps the query's cells, then those that can be a label: texts that the other row lacks."""
-    texts = [" ".join(_format_cell(cell).split()) for cell in row]
+    # With its number, a marker would be cut, and the rest taken for a secret.
+    texts = [" ".join(remove_marker_numbers(_format_cell(cell)).split()) for cell in row]
     indexes = [index for index, text in enumerate(texts) if text]
     indexes.sort(key=lambda index: (row[index] == other_row[index], _has_number([row[index]])))
     indexes.sort(key=lambda index: index not in used_indexes[: _SUMMARY_CELLS - 2])

@@ -15,7 +15,8 @@ from typing import TextIO
 
 from interlock.core.errors import BadInput
 from interlock.core.redaction import Redactor
-from interlock.core.redaction.guards import is_random_looking
+from interlock.core.redaction.guards import is_password_looking, is_random_looking, is_uuid
+from interlock.core.redaction.markers import has_secret_marker
 from interlock.core.redaction.rules.documents import map_secret_names
 from interlock.core.text.wording import truncate_words_with_ellipsis
 from interlock.tools.analysis.sql.files.packing import PackedTable, require_table_size
@@ -30,7 +31,7 @@ from interlock.tools.analysis.sql.tables.table import number_repeated_names
 _SEPARATOR_LINE_PATTERN = re.compile(r"sep=(.)\r?\n")
 _NO_NAME_PATTERN = re.compile(r"[-+]?[\d., ]*")
 _AMOUNT_PATTERN = re.compile(r"\W*+\d[\d.,' ]*+\W*+")
-_PLAIN_WORDS_PATTERN = re.compile(r"[A-Za-z_ .-]*")
+_DIGITS_PATTERN = re.compile(r"\d+")
 _EMPTY_CELLS = frozenset({"", "NULL"})
 _SAMPLE_LINES = 20
 _MAX_FOOTER_ROWS = 10
@@ -104,7 +105,15 @@ def pack_sheet(rows: Iterable[list[str]], redactor: Redactor, batch_bytes: int =
     if not table.columns:
         names = number_repeated_names(map(str.strip, redactor.clean_rows(heading_rows)[0]))
         table.add_columns(dict.fromkeys(names, ()), 0)
+    table.notes += _describe_hidden_names(table.columns)
     return table
+
+
+def _describe_hidden_names(names: Iterable[str]) -> list[str]:
+    positions = [f"#{position}" for position, name in enumerate(names, 1) if has_secret_marker(name)]
+    if not positions:
+        return []
+    return [f"A column's name may be a secret, and is hidden. Select it by position: {', '.join(positions)}."]
 
 
 def _count_title_rows(rows: Rows) -> int:
@@ -159,15 +168,19 @@ def _heads_column_of_secrets(header: list[str], rows: Rows, redacted_rows: Rows)
             continue
         cells = [row[column] for row in rows]
         redacted_cells = [row[column] for row in redacted_rows]
-        # The names of further settings, such as `user`, can be hidden too.
         secret_count = sum(
-            cell != redacted_cell and not _PLAIN_WORDS_PATTERN.fullmatch(cell)
+            cell != redacted_cell and not _may_name_setting(cell)
             for cell, redacted_cell in zip(cells, redacted_cells, strict=True)
         )
         filled_count = sum(cell.strip() not in _EMPTY_CELLS for cell in cells)
         if 2 * secret_count > filled_count or not filled_count:
             return True
     return False
+
+
+def _may_name_setting(cell: str) -> bool:
+    """The names of further settings, such as `user` or `S3BucketName`, are hidden below a secret's name too."""
+    return len(_DIGITS_PATTERN.findall(cell)) < 2 or not (is_password_looking(cell) or is_uuid(cell))
 
 
 def _redact_column_names(header: list[str], redacted_header: list[str], redactor: Redactor) -> list[str]:
