@@ -76,9 +76,9 @@ LEVEL_FIELDS: dict[str, dict[str, str]] = {
 Each name maps to the meaning of numbers in that field.
 """
 
-_KEY_VALUE_TEMPLATE = (
-    r"""\b(?i:level|lvl|severity(?:_?text)?|log[._]?level|levelname)(?:=|\\?": ?)\\?["']?(?i:{word})\b"""
-)
+_LEVEL_KEY_REGEX = r"""\b(?i:level|lvl|severity(?:_?text)?|log[._]?level|levelname)(?:=|\\?": ?)\\?["']?"""
+_KEY_VALUE_TEMPLATE = _LEVEL_KEY_REGEX + r"(?i:{word})\b"
+_STATED_LEVEL_PATTERN = re.compile(_LEVEL_KEY_REGEX + r"([^\W\d_]{1,14}|\d{1,4})\b")
 _WORD_MARKERS = (
     r"""(?:^|[^\w/="'-])(?:{upper})\d?(?:$|[^\w/=.-]|[.-]\s)""",  # ERROR, [WARN ], app.INFO:, ERRO[0001]
     r"(?:[\[<|]|\B\() ?(?:\w+:)?(?i:{word})\d? *[\])>|]",  # [error], [core:warn], [Note], <info>
@@ -150,6 +150,12 @@ def parse_level_field(name: str, value: str) -> str:
             else _LEVEL_BY_LETTER.get(value.rstrip("12345")) or _parse_offset_level(lowercase)
         )
     )
+
+
+def find_stated_level(text: str) -> str:
+    """Return the word or number after a key such as `level=`, whether or not it is a known level, or ''."""
+    match = _STATED_LEVEL_PATTERN.search(text, 0, _MAX_SCANNED_LENGTH)
+    return match[1] if match else ""
 
 
 def is_level_at_least(level: str, min_level: str) -> bool:

@@ -43,6 +43,8 @@ _ANY_TRACE_PATTERN = re.compile(
 )
 """Every line of a scan meets it, and one match is faster than five."""
 _RECORD_START_PATTERN = re.compile(r'\{"|\[?\d{4}-\d\d-\d\d[T ]\d\d:\d\d:\d\d')
+_LEADING_CLOCK_PATTERN = re.compile(r"\[?(?:\d[\d./-]{0,10}[ T_-])?\d\d?:\d\d?:\d")
+"""A line that begins with a time is a record, even if that time cannot be parsed."""
 _TIME_PART_PATTERN = re.compile(r"[0-9](?::[0-9]{2}|[0-9]{9})")
 _LEVEL_LABEL_PATTERN = re.compile(r"[A-Z]{4,7}: ")
 """java.util.logging writes the level on the line below the time."""
@@ -160,7 +162,7 @@ def _can_be_plain_row(line: LogLine) -> bool:
         return False
     if line.level and not _LEVEL_LABEL_PATTERN.match(text) and detect_line_level(text) != (line.level, False):
         return False
-    return not _has_time(text)
+    return not (_has_time(text) or _LEADING_CLOCK_PATTERN.match(text))
 
 
 def join_records(lines: Iterable[LogLine]) -> list[LogLine]:

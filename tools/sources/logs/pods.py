@@ -40,6 +40,7 @@ from interlock.tools.sources.logs.match import match_line_against_query
 from interlock.tools.sources.logs.multiline import is_mostly_without_levels, join_records
 from interlock.tools.sources.logs.older_pod_lines import select_lines_before_tail
 from interlock.tools.sources.logs.redacted_search import search_local_lines
+from interlock.tools.sources.logs.sample import describe_unknown_levels
 
 _MAX_PODS = 40
 _MAX_LISTED_NAMES = 12
@@ -169,6 +170,8 @@ class PodLogStore:
         if not any(_is_in_time_window(line, query) for line in lines):
             # The window may lie before all pods that still exist. Then nothing of it was read.
             self._notes += deletion_notes
+        if query.level and query.needs_total and not lines_in_window:
+            self._notes += describe_unknown_levels(line for line in lines if _is_in_time_window(line, query))
         newest_lines = sorted(lines_in_window, key=_build_line_sort_key)[-query.limit :]
         times_outside_window = [
             line.at for line in matching_lines if line.at and not _is_in_time_window(line, query)

@@ -11,6 +11,7 @@ import re
 
 DETAIL_LABEL_REGEX = r"(?:DETAIL|HINT|QUERY|CONTEXT|LOCATION|BACKTRACE|STATEMENT):\s\s"
 _DETAIL_LABEL_PATTERN = re.compile(DETAIL_LABEL_REGEX)
+_PROBLEM_LABELS = ("WARNING", "ERROR", "FATAL", "PANIC")
 _LABEL_END = ":  "
 _MAX_PREFIX_CHARS = 300
 _PROCESS_PATTERN = re.compile(r"\[\d+\]")
@@ -20,6 +21,13 @@ def is_detail_row(text: str) -> bool:
     """Only the first label counts, because a message can quote another."""
     label_end = text.find(_LABEL_END, 0, _MAX_PREFIX_CHARS)
     return label_end > 0 and bool(_DETAIL_LABEL_PATTERN.search(text, 0, label_end + len(_LABEL_END)))
+
+
+def may_lack_details(record_text: str) -> bool:
+    """Return whether the text is a problem that PostgreSQL reported, without the statement that would end it."""
+    prefix, label_end, _ = record_text[:_MAX_PREFIX_CHARS].partition(_LABEL_END)
+    is_problem = bool(label_end) and prefix.endswith(_PROBLEM_LABELS)
+    return is_problem and f"STATEMENT{_LABEL_END}" not in record_text
 
 
 def is_detail_of_message(detail_row: str, first_row: str) -> bool:

@@ -4,16 +4,18 @@ message, level, time), and which setting fixes a missing one.
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 
+from interlock.core.text.wording import format_name_list
 from interlock.tools.sources.logs.backend import LogLine, LogQuery
-from interlock.tools.sources.logs.levels import LEVEL_FIELDS
+from interlock.tools.sources.logs.levels import LEVEL_FIELDS, find_stated_level
 from interlock.tools.sources.logs.match import list_line_namespaces, list_tag_values
 from interlock.tools.sources.logs.multiline import is_mostly_without_levels
 from interlock.tools.sources.logs.names import find_first_concept_label, list_label_name_variants
 
 SAMPLE_SIZE = 50
+LEVEL_SAMPLE_SIZE = 1_000
 _NAME_HINTS_BY_CONCEPT = {
     "namespace": ("namespace", "ns"),
     "pod": ("pod", "podname"),
@@ -107,3 +109,17 @@ class StoreSample:
             ) and name != self.configured_fields.get(concept)
 
         return min(filter(is_candidate_field, self._list_label_names()), key=len, default="FIELD")
+
+
+def describe_unknown_levels(lines: Iterable[LogLine]) -> list[str]:
+    """Return a note that names the levels which lines state and no search by level finds, if there are any."""
+    stated_levels = set()
+    for line in lines:
+        if not line.level:
+            labels = [tag.replace(":", "=", 1) for tag in line.tags]
+            stated_levels.add(find_stated_level(" ".join([line.text, *labels])))
+    unknown_levels = sorted(stated_levels - {""})
+    if not unknown_levels:
+        return []
+    names = format_name_list(unknown_levels)
+    return [f"some lines have an unknown level ({names}), and only a search without a level finds them"]

@@ -282,16 +282,37 @@ class LogSources(NamedSources[LogSourceSettings]):
             # These lines are named after their files or units, so the name means the whole source.
             return self._search_single_store(name, replace(query, workload="", service=""))
         is_narrowed = query.namespace or query.workload or query.level
-        if (
-            page.lines
-            or page.withheld_count
-            or not (is_narrowed and query.needs_total)
-            or store.capabilities.holds_machine_logs
-        ):
+        if page.lines or not (is_narrowed and query.needs_total):
             return page
         from interlock.tools.sources.logs.store import add_notes_to_page
 
+        if query.level and not (page.total or store.capabilities.is_metered):
+            page = add_notes_to_page(page, self._name_unknown_levels(name, query))
+        if page.withheld_count or store.capabilities.holds_machine_logs:
+            return page
         return add_notes_to_page(page, self._explain_empty_result(name, query))
+
+    def _name_unknown_levels(self, name: str, query: LogQuery) -> list[str]:
+        """Look at the newest lines that the asker may read. The cached sample is not theirs to see."""
+        from interlock.tools.sources.logs.backend import LogQuery
+        from interlock.tools.sources.logs.sample import LEVEL_SAMPLE_SIZE, describe_unknown_levels
+
+        sample_query = LogQuery(
+            service=query.service,
+            namespace=query.namespace,
+            workload=query.workload,
+            labels=query.labels,
+            start=query.start,
+            end=query.end,
+            limit=LEVEL_SAMPLE_SIZE,
+            needs_total=False,
+            budget=query.budget,
+        )
+        try:
+            return describe_unknown_levels(self._search_single_store(name, sample_query).lines)
+        except InterlockError as error:  # the search itself succeeded
+            dismiss_failed_read(error)
+            return []
 
     def _split_by_own_namespaces(self, name: str, query: LogQuery) -> list[LogQuery]:
         """Ask a remote store only for a group's own namespaces, so that no other line counts toward a limit."""

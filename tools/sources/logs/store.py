@@ -216,6 +216,8 @@ def collect_newest_matches(
     remaining_query: LogQuery | None = None,
     extra_filter: Callable[[LogLine], bool] = bool,
     search_again: StoreSearch | None = None,
+    *,
+    filters_by_words: bool = False,
 ) -> LogPage:
     """Apply the filters that the store could not apply, and return the newest matching lines.
 
@@ -223,7 +225,7 @@ def collect_newest_matches(
     which namespaces may be shown. Scanning stops after `max_scanned` lines, and a note then says so.
     `remaining_query` holds the filters to apply, by default the text, regex and level of `query`.
     `extra_filter` is an additional check on each line. A store that filters rows by level gives its search as
-    `search_again`.
+    `search_again`, and says with `filters_by_words` that it has no regex for that.
     """
     remaining_query = remaining_query or replace(query, service="", workload="", namespace="", labels=())
     lines: list[LogLine] = []
@@ -253,7 +255,9 @@ def collect_newest_matches(
     scanned_lines = iter_lines_up_to_scan_limit()
     if query.merges_traces:
         records = join_records_newest_first(map(parse_store_line, scanned_lines))
-        scanned_lines = complete_records(records, query, may_see, search_again)
+        scanned_lines = complete_records(
+            records, query, may_see, search_again, filters_by_words=filters_by_words
+        )
     candidates = (
         (line, None if _can_stay_unparsed(line, query) else build_candidate(parse_store_line(line)))
         for line in scanned_lines

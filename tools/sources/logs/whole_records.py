@@ -18,6 +18,7 @@ from interlock.tools.sources.logs.backend import LogLine, LogPage, LogQuery
 from interlock.tools.sources.logs.levels import build_level_prefilter_regex, is_level_at_least
 from interlock.tools.sources.logs.match import MaySee, can_show_line
 from interlock.tools.sources.logs.multiline import build_log_stream_key, join_records
+from interlock.tools.sources.logs.postgres_rows import may_lack_details
 from interlock.tools.sources.logs.times import find_line_timestamp
 
 StoreSearch = Callable[[LogQuery, MaySee | None], LogPage]
@@ -27,12 +28,21 @@ _FRAME_PATTERN = re.compile(
     r'\s++(?:at |File "|from \S+:\d|/\S+\.go:\d|\.\.\. \d|Caused by: |Suppressed: |[~^]++$)'
 )
 _OMITTED_ROWS_NOTE = "indented rows are left out: a search without a level shows them"
+_UNREAD_DETAILS_NOTE = "any details were not read: a search without a level shows them"
 
 
 def complete_records(
-    records: Iterable[LogLine], query: LogQuery, may_see: MaySee | None, search: StoreSearch | None
+    records: Iterable[LogLine],
+    query: LogQuery,
+    may_see: MaySee | None,
+    search: StoreSearch | None,
+    *,
+    filters_by_words: bool = False,
 ) -> Iterator[LogLine]:
-    """Yield each record whole, or without its doubtful rows if it cannot be read again."""
+    """Yield each record whole, or without its doubtful rows if it cannot be read again.
+
+    A filter by words also drops PostgreSQL's details, because their labels are too common as words.
+    """
     if not (search and query.level and build_level_prefilter_regex(query.level)):
         yield from records
         return
@@ -41,7 +51,9 @@ def complete_records(
     for record in records:
         is_wanted = is_level_at_least(record.level, query.level) and can_show_line(record, may_see)
         known_rows = _list_known_rows(record)
-        if not is_wanted or len(known_rows) == record.trace_row_count + 1:
+        has_doubtful_rows = len(known_rows) != record.trace_row_count + 1
+        lacks_details = filters_by_words and may_lack_details(record.message)
+        if not (is_wanted and (has_doubtful_rows or lacks_details)):
             yield record
             continue
         remaining_reads -= 1
@@ -51,9 +63,10 @@ def complete_records(
                 yield whole_record
             yielded_keys.add(key)
             continue
+        note = _OMITTED_ROWS_NOTE if has_doubtful_rows else _UNREAD_DETAILS_NOTE
         if query.has_content_filter or query.take_line:
-            report_partial_read("logs", f"in some records, {_OMITTED_ROWS_NOTE}")
-        message = "\n".join([*known_rows, f"\t({_OMITTED_ROWS_NOTE})"])
+            report_partial_read("logs", f"in some records, {note}")
+        message = "\n".join([*known_rows, f"\t({note})"])
         yield replace(record, message=message, trace_row_count=len(known_rows))
 
 

@@ -35,7 +35,7 @@ def test_the_statement_of_another_process_stays_apart():
 
 
 @pytest.mark.system
-@pytest.mark.parametrize("kind", ["files", "loki", "victorialogs", "cloudwatch"])
+@pytest.mark.parametrize("kind", ["files", "loki", "victorialogs", "cloudwatch", "elasticsearch", "splunk"])
 def test_a_search_for_errors_shows_the_statement(kind, tmp_path, serve, product):
     at = minutes_ago(5)
     texts = ["LOG:  ready", "ERROR:  no table", "STATEMENT:  SELECT 1 FROM carts", "LOG:  done"]

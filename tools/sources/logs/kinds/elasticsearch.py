@@ -238,6 +238,7 @@ class ElasticStore:
                 remaining_query=local_query,
                 extra_filter=lambda line: _matches_expected_origin(line, expected_origin),
                 search_again=self.search,
+                filters_by_words=True,
             ),
             notes,
         )

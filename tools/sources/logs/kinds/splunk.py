@@ -87,7 +87,13 @@ class SplunkStore:
         local_query = replace(query, service="", workload="", labels=())
         return add_notes_to_page(
             collect_newest_matches(
-                self._name, [lines], query, may_see, remaining_query=local_query, search_again=self.search
+                self._name,
+                [lines],
+                query,
+                may_see,
+                remaining_query=local_query,
+                search_again=self.search,
+                filters_by_words=True,
             ),
             notes,
         )
