@@ -12,6 +12,7 @@ Guarantee: a proposal whose bytes do not match its digest is rejected.
 
 from __future__ import annotations
 
+import hashlib
 import json
 from collections.abc import Mapping
 from contextlib import suppress
@@ -244,7 +245,10 @@ def parse_and_verify_proposal(document: bytes, expected_digest: str) -> Proposal
     # is rejected.
     with suppress(ValueError, OverflowError, RecursionError, BadInput):
         proposal = _PROPOSAL_ADAPTER.validate_python(json.loads(document))
-        if proposal.digest == expected_digest and proposal.to_canonical_json() == document:
+        if (
+            hashlib.sha256(document).hexdigest() == expected_digest
+            and proposal.to_canonical_json() == document
+        ):
             return proposal
     raise PolicyDenied(
         "the proposal is not what its digest names: somebody changed it", rule=DIGEST_MISMATCH_RULE
