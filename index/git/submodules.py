@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 from dataclasses import replace
+from pathlib import Path
 
 from interlock.core.errors import InterlockError
 from interlock.core.formats.git_submodules import SUBMODULES_FILE_NAME, map_submodule_urls
@@ -32,12 +33,11 @@ def list_submodules(repository: Repository, entries: Mapping[str, TreeEntry]) ->
     ]
 
 
-def open_submodule(repository: Repository, path: str) -> Repository | None:
+def open_submodule(repository: Repository, root: Path) -> Repository | None:
     """Return the submodule at the commit that is checked out, or None if there is no readable one.
 
     A `.git` file can name any folder, so it is followed only into the data of `repository`.
     """
-    root = repository.root / path
     dot_git = root / ".git"
     git_dir = (root / read_metadata(dot_git).removeprefix("gitdir:").strip()).resolve()
     if root.resolve() != root:

@@ -123,12 +123,12 @@ def list_declared_patterns(settings: RenderingSettings, repository_folders: Iter
 def _iter_chart_inputs(ignored_paths: IgnoredPaths, files: Files) -> Iterator[SourceFile]:
     """Yield the ignored files of the charts that compute a file's name. Helm takes a missing file for an empty one."""
     templates_by_chart: dict[str, bytes] = {}
-    for path, content in files.items():
+    for path in files:  # a tree can read its files on demand
         parent, separator, _ = f"/{path}".rpartition("/templates/")
         chart_folder = parent.removeprefix("/")
         is_template = separator and join(chart_folder, CHART_FILE_NAME) in files
-        if is_template and _COMPUTED_FILE_READ_PATTERN.search(content):
-            templates_by_chart[chart_folder] = templates_by_chart.get(chart_folder, b"") + content
+        if is_template and _COMPUTED_FILE_READ_PATTERN.search(files[path]):
+            templates_by_chart[chart_folder] = templates_by_chart.get(chart_folder, b"") + files[path]
     if not templates_by_chart:
         return
     values_text = b" ".join(

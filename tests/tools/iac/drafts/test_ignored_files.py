@@ -2,6 +2,7 @@
 
 import json
 import random
+import shutil
 
 import pytest
 
@@ -202,6 +203,10 @@ def test_a_worktree_with_submodules_has_the_changes_that_git_sees(calls, reposit
     write_files(repository, {"outer/inner/guide.md": "# Edited\n"})
     changed_paths = ["outer/inner/guide.md", "outer/inner/old.md", "runbooks/zircon.md"]
     assert list_changed_paths(repository) == changed_paths
+    shutil.rmtree(repository / "outer")
+    run_git(repository, "clone", "-q", tmp_path / "outer", "outer")  # its data is then in its own folder
+    run_submodule_command(repository / "outer", "update", "--init")
+    assert list_changed_paths(repository) == ["runbooks/zircon.md"]
 
 
 def test_init_proposes_no_ignored_folder(repository):

@@ -170,14 +170,14 @@ def _read_submodules(
     Return the paths that are clean in them.
     """
     clean_paths: set[str] = set()
-    pending_paths = list(after.map_pins())
-    for path in pending_paths:
-        submodule = open_submodule(git, path)
+    pending_submodules = [(git, path) for path in after.map_pins()]
+    for parent, path in pending_submodules:
+        submodule = open_submodule(parent, git.root / path)
         if submodule is None:
             continue
         new_tree = _read_commit(repository, submodule, submodule.commit, contents, folder=path)
         after.replace_pin(path, new_tree)
-        pending_paths += new_tree.map_pins()
+        pending_submodules += [(submodule, nested_path) for nested_path in new_tree.map_pins()]
         clean_paths.update(join(path, name) for name in collect_clean_paths(submodule))
         if old_commit := before.map_pins().get(path):
             with suppress(InterlockError):  # a shallow clone lacks the commit, and the pin gives a gap
