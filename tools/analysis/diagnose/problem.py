@@ -166,6 +166,8 @@ class Problem(StrictModel):
     workload that has no problem.
     """
     since: datetime | None = None
+    may_be_older: bool = Field(default=False, exclude_if=lambda is_set: not is_set)
+    """True if `since` is where the lines that were read begin, and the log has older ones."""
     until: datetime | None = None
     last_logged: datetime | None = Field(default=None, exclude_if=lambda at: at is None)
     overdue_at: datetime | None = Field(default=None, exclude_if=lambda at: at is None)

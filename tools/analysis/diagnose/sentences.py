@@ -67,7 +67,9 @@ def describe_problem_state(
             problem.symptom is Symptom.NOT_CREATED
             and _EVENT_EXPIRY_RANGE[0] <= now - started_at <= _EVENT_EXPIRY_RANGE[1]
         )
-        text += f", since {format_time_with_age(started_at, now)}{' or longer' if events_may_have_expired else ''}"
+        text += f", since {format_time_with_age(started_at, now)}"
+        if events_may_have_expired or (problem.may_be_older and started_at == problem.since):
+            text += " or longer"
     return f"{text}."
 
 

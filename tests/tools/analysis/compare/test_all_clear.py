@@ -345,3 +345,31 @@ def test_nothing_is_claimed_of_a_time_that_was_read_only_in_excerpts(open_cluste
     report = run_diagnosis(runtime, namespace="shop", kind="deployment", name="api")
     assert report.verdict.state == "unknown"
     assert "or earlier" in report.brief and "before that" not in report.brief
+
+
+@pytest.mark.parametrize(("per_second", "may_be_older"), [(5, True), (0.1, False)])
+def test_the_start_of_the_lines_that_were_read_is_no_onset(open_cluster, per_second, may_be_older):
+    cluster = build_shop_with_statuses(lambda age: 503 if age < 600 else 200, per_second)
+    report = run_diagnosis(open_cluster(cluster), namespace="shop")
+    assert report.problems[0].may_be_older is may_be_older
+    assert ("or longer" in report.brief) is may_be_older
+
+
+@pytest.mark.parametrize(
+    ("responses", "state"),
+    [
+        ([("OPTIONS /pay", 204), ("POST /pay", 401)], "unknown"),
+        ([("GET /wp-login.php", 404), ("GET /.env", 404)], "healthy"),
+        ([("GET /wp-login.php", 404), ("GET /api/orders", 404)], "unknown"),
+    ],
+    ids=["preflights", "scanners", "lost route"],
+)
+def test_preflights_and_scanners_say_nothing_about_the_work(open_cluster, responses, state):
+    cluster = build_shop(1)
+    lines = [
+        (NOW - timedelta(seconds=age), f'10.0.3.7 - - "{request} HTTP/1.1" {status} 31')
+        for age in range(20, 1800, 20)
+        for request, status in responses
+    ]
+    write_log(cluster, "shop", pod_name("api"), lines)
+    assert run_diagnosis(open_cluster(cluster), namespace="shop").verdict.state == state

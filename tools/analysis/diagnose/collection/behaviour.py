@@ -34,6 +34,7 @@ from interlock.tools.analysis.compare.ranking import (
 )
 from interlock.tools.analysis.compare.replicas import ReplicaGroup, iter_outcome_differences
 from interlock.tools.analysis.compare.samples import Stream, build_samples
+from interlock.tools.analysis.diagnose.findings.usual_errors import is_stray_not_found_request
 from interlock.tools.analysis.diagnose.findings.workload_state import RECENT_WINDOW
 from interlock.tools.analysis.diagnose.inputs.behaviour_summary import (
     Behaviour,
@@ -165,7 +166,10 @@ def _iter_failed_requests(
     context: DiagnosisContext, workloads: Sequence[ObjectRef]
 ) -> Iterator[FailedRequests]:
     for workload in iter_until_stopped(workloads):
-        lines = _list_read_lines(context, workload)
+        # A scanner's requests ought to fail, and may be all that a default backend gets.
+        lines = [
+            line for line in _list_read_lines(context, workload) if not is_stray_not_found_request(line.text)
+        ]
         if failed_requests := find_failed_requests(workload, lines, context.now - RECENT_WINDOW):
             yield failed_requests
 

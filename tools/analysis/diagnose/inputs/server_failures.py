@@ -106,7 +106,11 @@ def find_failed_requests(
 ) -> FailedRequests | None:
     """Return the workload's requests since `start` if every one failed, whichever side is at fault."""
     recent_lines = [line for line in lines if line.at and line.at >= start]
-    responses = _list_responses(recent_lines, _is_failure)
+    responses = [
+        (line, status)
+        for line, status in _list_responses(recent_lines, _is_failure)
+        if not _is_preflight(line)
+    ]
     statuses = [status for _, status in responses]
     if len(statuses) < _MIN_FAILED_REQUESTS or not all(map(_is_failure, statuses)):
         return None
@@ -115,6 +119,12 @@ def find_failed_requests(
         return None
     usual_status, _ = Counter(statuses).most_common(1)[0]
     return FailedRequests(workload, request_count=len(statuses), usual_status=usual_status)
+
+
+def _is_preflight(line: WorkloadLogLine) -> bool:
+    """A browser's preflight succeeds while the request after it fails."""
+    method_match = HTTP_METHOD_PATTERN.search(line.text)
+    return method_match is not None and method_match["method"] == "OPTIONS"
 
 
 def _is_failure(status: str) -> bool:

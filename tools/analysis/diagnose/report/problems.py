@@ -6,6 +6,7 @@ The check of a finding supplies the summary clause and the next step.
 from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
+from datetime import timedelta
 
 from pydantic import JsonValue
 
@@ -81,6 +82,9 @@ _PAST_TENSE_PHRASES = (
     ("limits ", "limited "),
 )
 
+_MIN_QUIET_TIME = timedelta(minutes=1)
+"""A log must be read for this long before a problem's first line, to show that the problem began there."""
+
 
 def build_problem_from_chain(
     context: DiagnosisContext, chain: Chain, edges: Sequence[CausalLink], state: VerdictState = "active"
@@ -99,9 +103,11 @@ def build_problem_from_chain(
         }
     statements = (chain.root.headline, *chain.root.details[:2], *chain.statements)
     statements += tuple(change.headline for change in chain.changes)
+    started_at = find_problem_start_time(context, chain)
     problem = build_problem_from_finding(context, chain.root, state).model_copy(
         update={
-            "since": find_problem_start_time(context, chain),
+            "since": started_at,
+            "may_be_older": started_at == chain.root.since and _begins_with_cut_log(context, chain.root),
             "cause": chain.cause,
             "remedies": choose_chain_remedies(context, chain),
             "affects": tuple(
@@ -113,6 +119,28 @@ def build_problem_from_chain(
     return _apply_likely_effects(
         context, problem, [edge.effect for edge in find_probable_downstream_links(chain.root, edges)]
     )
+
+
+def _begins_with_cut_log(context: DiagnosisContext, finding: Finding) -> bool:
+    """Return whether the finding's first line is among the oldest that the checks saw of a longer log."""
+    if not finding.lines or finding.since is None:
+        return False
+    first_line = min(finding.lines, key=lambda line: line.at or context.now)
+    pod = ObjectRef("Pod", first_line.namespace, first_line.pod)
+    log = context.log_tails.get(finding.workload, {}).get((pod, first_line.container))
+    if log is None:
+        return False
+    checked_from = min(
+        (
+            line.at
+            for line in context.lines
+            if line.at and line.pod == first_line.pod and line.container == log.container
+        ),
+        default=finding.since,
+    )
+    # The comparison may have read further back than the checks.
+    has_older_lines = log.is_cut or (log.lines[0].at or checked_from) < checked_from
+    return has_older_lines and finding.since - checked_from < _MIN_QUIET_TIME
 
 
 def _apply_likely_effects(context: DiagnosisContext, cause: Problem, effects: Sequence[Finding]) -> Problem:
@@ -135,6 +163,7 @@ def _apply_likely_effects(context: DiagnosisContext, cause: Problem, effects: Se
         update={
             "summary": f"{effect_problem.summary}, probably because {cause_name} {cause.summary}",
             "since": effect_problem.since or cause.since,
+            "may_be_older": _begins_with_cut_log(context, target_effects[0]),
             "cause": _get_traced_cause(cause)
             or Cause(certainty="likely", edge="address", subject=cause.subject),
             "remedies": (Remedy(kind=RemedyKind.REPAIR_DEPENDENCY, target=cause.subject, summary=step),),
