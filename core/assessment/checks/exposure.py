@@ -243,8 +243,8 @@ def _iter_lost_guards(ref: ObjectRef, before: KubeObject, after: KubeObject) -> 
 
 def _iter_new_class(ref: ObjectRef, before: KubeObject, after: KubeObject) -> Iterator[Harm]:
     """Find another class. A controller obeys only its own annotations, and only a class's name hints at it."""
-    new_class = get_ingress_class(after)
-    old_class = get_ingress_class(before)
+    new_class = _get_ingress_class(after)
+    old_class = _get_ingress_class(before)
     if new_class == old_class:
         return
     destination = f"the class {new_class}" if new_class else "the default class"
@@ -263,7 +263,7 @@ def _iter_new_class(ref: ObjectRef, before: KubeObject, after: KubeObject) -> It
     yield Harm("public", ref, sentence, "controller", "review" if is_harmful else "note")
 
 
-def get_ingress_class(ingress: KubeObject) -> str:
+def _get_ingress_class(ingress: KubeObject) -> str:
     annotated_class = ingress.annotations.get("kubernetes.io/ingress.class", "")
     return ingress.get_text("spec", "ingressClassName") or annotated_class
 

@@ -99,10 +99,11 @@ def build_database(labels=None, **spec):
     return build_manifest("postgresql.cnpg.io/v1", "Cluster", {"labels": labels or {}}, spec=spec)
 
 
-def build_ingress(class_name):
+def build_ingress(class_name, annotated_class=""):
     return build_manifest(
         "networking.k8s.io/v1",
         "Ingress",
+        {"annotations": {"kubernetes.io/ingress.class": annotated_class} if annotated_class else {}},
         spec={"ingressClassName": class_name, "rules": [{"host": "shop.test"}]},
     )
 
@@ -113,9 +114,10 @@ def build_ingress(class_name):
         (build_database(backup={"retentionPolicy": "30d"}), build_database(), ["not-judged"]),
         (None, build_database(), ["not-judged"]),
         (build_ingress("nginx"), build_ingress("edge"), ["not-judged"]),
+        (build_ingress("nginx"), build_ingress("nginx", annotated_class="edge"), ["not-judged"]),
         (build_database({"chart": "1"}), build_database({"chart": "2"}), []),
     ],
-    ids=["changed", "new", "class", "labels"],
+    ids=["changed", "new", "class", "annotated class", "labels"],
 )
 def test_what_no_rule_can_rate_needs_two_people(world, forge, old_text, new_text, rules):
     if old_text:

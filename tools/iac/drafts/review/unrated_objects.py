@@ -9,7 +9,6 @@ from collections.abc import Iterator
 
 from pydantic import JsonValue
 
-from interlock.core.assessment.checks.exposure import get_ingress_class
 from interlock.core.assessment.cluster import ClusterChange, name_object
 from interlock.core.assessment.model import ChangeFinding
 from interlock.core.assessment.validity.objects import is_custom_resource
@@ -27,7 +26,7 @@ def iter_unrated_findings(change: ClusterChange) -> Iterator[ChangeFinding]:
     for ref, before, after in change.iter_versions():
         if not after:  # The rules rate the removal of any kind.
             continue
-        if ref.kind == "Ingress" and before and get_ingress_class(before) != get_ingress_class(after):
+        if ref.kind == "Ingress" and before and _collect_classes(before) != _collect_classes(after):
             text = f"Hands {name_object(ref)} to another controller, whose exposure and checks are not known."
         elif _is_unknown_kind(after) and _read_instructions(before) != _read_instructions(after):
             verb = "Changes" if before else "Creates"
@@ -41,6 +40,12 @@ def iter_unrated_findings(change: ClusterChange) -> Iterator[ChangeFinding]:
             text=format_placeholders(text),
             environment=change.find_environment(ref),
         )
+
+
+def _collect_classes(ingress: KubeObject) -> set[str]:
+    """Controllers differ on whether the field or the annotation wins."""
+    annotated_class = ingress.annotations.get("kubernetes.io/ingress.class", "")
+    return {ingress.get_text("spec", "ingressClassName"), annotated_class} - {""}
 
 
 def _is_unknown_kind(declaration: KubeObject) -> bool:
