@@ -125,7 +125,7 @@ def test_an_alias_leads_to_its_service(diagnose, tmp_path, question, variable, i
     [
         ("Completed 500 Internal Server Error in 12ms (ActiveRecord: 2.0ms)", "Completed 200 OK in 12ms"),
         ("[info] Sent 503 in 4ms", "[info] Sent 200 in 4ms"),
-        (GRPC_LINE % "Unavailable", GRPC_LINE % "NotFound"),
+        (GRPC_LINE % "Unavailable", GRPC_LINE % "OK"),
     ],
 )
 def test_failed_requests_count_in_common_access_logs(diagnose, tmp_path, failure, success):
@@ -135,6 +135,13 @@ def test_failed_requests_count_in_common_access_logs(diagnose, tmp_path, failure
     )
     assert [problem["check"] for problem in failing.data["problems"]] == ["server_errors"]
     assert working.verdict["state"] == "healthy"
+
+
+def test_calls_that_all_find_nothing_are_no_server_error_and_get_no_all_clear(diagnose, tmp_path):
+    cluster = add_database(build_shop(line=GRPC_LINE % "NotFound"))
+    diagnosis = diagnose(cluster.write(tmp_path / "shop"), **QUESTIONS[1])
+    assert "server_errors" not in [problem["check"] for problem in diagnosis.data["problems"]]
+    assert diagnosis.verdict["state"] == "unknown"
 
 
 def test_an_old_failure_does_not_date_the_present_ones(diagnose, tmp_path):
