@@ -41,11 +41,16 @@ def test_an_approved_change_of_a_cluster_runs_or_is_stale(gates, change_ids, nam
     assert (state, bool(gate.board.written)) in list_allowed_endings(release)
 
 
-@pytest.mark.parametrize("name", ["pull request", "draft"])
-def test_an_approved_change_of_a_repository_runs_or_is_stale(gates, change_ids, name, release):
+def test_an_approved_pull_request_runs_or_is_stale(gates, change_ids, release):
     _, git_gate, forge = gates
-    state = git_gate.executor.execute_change(change_ids[name])
+    state = git_gate.executor.execute_change(change_ids["pull request"])
     assert (state, bool(forge.writes)) in list_allowed_endings(release)
+
+
+def test_an_approved_draft_is_stale_because_its_signed_text_gave_an_all_clear(gates, change_ids, release):
+    _, git_gate, forge = gates
+    state = git_gate.executor.execute_change(change_ids["draft"])
+    assert (state, bool(forge.writes)) == ("STALE", False)
 
 
 def test_an_undecided_proposal_can_be_approved(gates, change_ids, release):

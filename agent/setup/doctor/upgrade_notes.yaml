@@ -320,7 +320,7 @@
       action: 'Add `redaction: {word_search: people}` to find ids beyond the scan. Grant the right with `redaction: {unredacted_search: {"logs:NAME": [GROUP]}}`, or to all with `unredacted_search: everybody`. If you had no such setting, rotate secrets that were logged.'
     - security: true
       change: Passwords under some labels, Terraform's write-only arguments and stored secrets, and a pod's literal secrets in log stores, events and spans were not redacted.
-      action: Rotate those that your runbooks, code, logs or attached files hold. The security fixes list the forms.
+      action: Rotate those that your runbooks, code, logs or attached files hold. The upgrade notes list the forms.
     - settings: [policy.access.namespaces]
       security: true
       change: These groups no longer see series, alerts, spans, silences and incidents that have no namespace. Those of nodes stay visible, and so do the incidents of the group's own channel.
@@ -378,3 +378,47 @@
     - Use `interlock index fetch-model` in place of `python -m interlock.index.embedding.build`.
     - "`interlock manual` no longer knows the names of pages that were removed. Without a name, it lists the pages."
     - If a program expects the checks `not_live`, `sessions_apart`, `maintenance_mode`, `switched_off`, `queue_renamed`, `empty_run`, `slow_service`, `node_routing` or `wrong_namespace`, remove them there.
+    - "**Security:** Without a `redaction` setting, as in the chart's defaults, every reader of a log or metric store could find out a secret in it by repeated searches. Unless you had set `unredacted_search`, rotate secrets that were logged or are in labels."
+    - "**Security:** A literal secret in a pod's `env`, `command` or `args` was shown where the program had written it without a name into a log store, an event or a span. Rotate each one that your store, events or traces contain. [Limits](docs/concepts/redaction.md#limits) remain."
+    - "**Security:** A password was shown under a label with further words (`Password for backup`, `DB_PASSWORD_REPLICA`), as plain words beside a label, as an expression's fallback, and in one column of psql. Rotate those in your runbooks, code, objects, logs and attached files."
+    - "**Security:** A secret on the line below its key, or in a list such as `api_keys:`, was shown, also where a log store's level filter dropped the key. Rotate those in logged settings and in code."
+    - "**Security:** Terraform's write-only arguments (`password_wo`), and the values of most resources and blocks that store a secret (`azurerm_key_vault_secret`), were shown. So was a value in an old commit that was marked `sensitive` later. Rotate each such value that was ever committed. Delete review comments that quote one."
+    - "**Security:** A signed-in person without the right to ask could open a shared conversation about an attached file, and download its table. Rotate secrets in such files. `conversation.read` and `evidence.read` in the audit log name the readers."
+    - "**Security:** A session's cookie still worked after a sign-out, and could approve a change while the sign-in was recent. Sign out once, or replace both services' `serve.session_key` to end all sessions."
+    - "**Security:** After a restore, or `audit forget` on SQLite, an old button could request another change in its presser's name. A retry could request a denied or withdrawn change again. Both still needed approval. Check the open requests."
+    - "**Security:** If Slack failed for over a minute, a \"stop\" was dropped, and the change could run once it was approved. Check the changes that ran during such an outage. Upgrade the approvals service too."
+    - "**Security:** An approver's reason was not in the audit log, and could be edited unnoticed. Older reasons are shown as not covered."
+    - "**Security:** `store backup` in the wrong folder saved an empty database, and `audit forget` there erased nothing. Check that your backups have rows. Repeat such an erasure."
+    - "**Security:** An incident's fix named the object and value of a change in another namespace, and was posted to channels that may not read it. A verified answer could repeat words of an uncited read. Delete such posts. Stored fixes keep their text; `interlock incidents fixed` replaces one."
+    - "**Security:** A namespace group could read other teams' series, alerts, spans, silences and incidents that had no namespace, the request to end any silence, the ids of other changes, and alerts that a storm carried into its channel. Rotate any secret that those hold."
+    - "**Security:** A pilot, or `strictNamespaces`, did not limit silences. An approver who may not read a change could decide on it in a terminal. Check the silences that Interlock has made."
+    - "**Security:** With `word_search`, the notice of a limit confirmed a guessed word of a frequently logged password, or of another namespace. Rotate weak passwords that are logged often."
+    - "**Security:** After a nearby edit, `git apply` could put a draft's edit into an identical block of another environment. Check commits that were made from such a patch."
+
+- version: unreleased
+  revision: r0030
+  notes:
+    - security: true
+      change: Files that Git ignores, such as `.env`, could reach reviews, answers, the index and your model's provider.
+      action: Rotate the credentials in such files of your local sources. To keep searching an ignored folder, list it in `knowledge.folders`.
+    - security: true
+      change: A diff showed secrets that its files hid. A secretGenerator's files, and copies of a declared secret in other files, were shown too.
+      action: Rotate those in diffs that you gave to Interlock, and in repositories that it read.
+    - settings: [approvals.enabled]
+      security: true
+      change: A request with `until` showed current values to a requester who may not read the namespace. One person could point staging at production's IPv6 address, SRV name or pod name.
+      action: Check such requests, and the changes that one person signed alone.
+    - change: A review that reaches its time limit now fails `--fail-on danger`.
+      action: If yours does, raise `rendering.max_seconds` on the target branch, or set `INTERLOCK_RENDERING__MAX_SECONDS` in the job.
+    - settings: [approvals.enabled]
+      change: A draft that changes an Ingress class, or a custom resource that no rule rates, is high risk. A draft that is open at the upgrade can end as stale, and then writes nothing.
+      action: Request open drafts again.
+  details:
+    - Reading a local clone needs `git`. The search index is rebuilt at its first use.
+    - If Git ignores a chart's `values-ENV.yaml`, track it or name it in `rendering.releases`. It no longer makes an environment by itself.
+    - A secretGenerator's files are hidden. A draft can add or replace a whole value that is no secret; make other edits by hand.
+    - A plain value under a name such as `api_key_id` is now shown. Rename one that holds a secret.
+    - A policy bundle that lists tools must permit `proposals`, or Slack shows no details of a change.
+    - Without a language model, `verdict.state` is `unknown` where the diagnosis has a caveat. An empty search by level is incomplete if it met unknown levels, so `interlock logs` then exits with 6.
+    - Counts of log lines can rise, because lines without a message or a known time now count. Attach a file again to tell its secrets apart in SQL.
+    - "`interlock doctor` and commands that only list no longer create a database. `interlock store migrate` does."
