@@ -127,7 +127,7 @@ def is_password_label(name: str) -> bool:
 @lru_cache(maxsize=8192)
 def may_name_secret(name: str) -> bool:
     """Return whether any value could be a secret under this name. A secret's word can have further words after it."""
-    if rate_secret_likelihood(name) is not SecretLikelihood.NO:
+    if rate_secret_likelihood(name) is not SecretLikelihood.NO or is_key_id_name(name):
         return True
     name_words = split_name_into_words(name)
     if not name_words or is_pointer_name(name):
@@ -141,6 +141,15 @@ def is_pointer_name(name: str) -> bool:
     """Return whether a name only identifies something, as `signing_key_id` and `KEY_IDS_PREVIOUS` do."""
     name_words = _drop_neutral_suffixes(split_name_into_words(name))
     return bool(name_words) and name_words[-1].removesuffix("s") in _POINTER_WORDS
+
+
+def is_key_id_name(name: str) -> bool:
+    """Return whether a name is for the id of a key that may be secret, unlike `kms_key_id`."""
+    name_words = _drop_neutral_suffixes(split_name_into_words(name))
+    return (
+        name_words[-2:] in (["key", "id"], ["key", "ids"])
+        and _rate_last_words(name_words[:-1]) is not SecretLikelihood.NO
+    )
 
 
 def _drop_neutral_suffixes(words: Sequence[str]) -> list[str]:

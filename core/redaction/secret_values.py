@@ -12,6 +12,7 @@ from interlock.core.redaction.names import (
     SecretLikelihood,
     has_password_word,
     infer_secret_kind,
+    is_key_id_name,
     is_password_name,
     is_password_topic,
     may_name_secret,
@@ -32,6 +33,8 @@ _NAME_WITH_STRUCTURE_PATTERN = re.compile(r"[\s/:(\[{]|\.[a-z]{2,}$")
 """A part of a sentence, a path, an expression, a host or a file's name."""
 _ERROR_CODE_PATTERN = re.compile(r"[A-Z]++(?:-\d++|(?:_[A-Z]++)++)")
 """Such as `ORA-01017` or `NT_STATUS_ACCESS_DENIED`."""
+_PLAIN_IDS_PATTERN = re.compile(r"[\w,-]++")
+"""An id is one plain token. More than that, as in `id:secret`, may hold the key itself."""
 _IMPROVISED_SECRET_WORDS = frozenset({"my", "super", "very", "top", "secret", "insecure", "change", "this"})
 
 
@@ -48,6 +51,8 @@ def should_redact_value(name: str, value: str, *, quoted: bool = True, prose: bo
     ):
         return False
     if guards.is_placeholder(value) or guards.is_quantity_or_date(value) or _is_name_of_secret(name, value):
+        return False
+    if likelihood is SecretLikelihood.NO and is_key_id_name(name) and _PLAIN_IDS_PATTERN.fullmatch(value):
         return False
     if likelihood is not SecretLikelihood.SURE:
         is_sentence = likelihood is SecretLikelihood.NO and " " in value.strip()
