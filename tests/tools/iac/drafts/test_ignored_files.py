@@ -207,6 +207,9 @@ def test_a_worktree_with_submodules_has_the_changes_that_git_sees(calls, reposit
     run_git(repository, "clone", "-q", tmp_path / "outer", "outer")  # its data is then in its own folder
     run_submodule_command(repository / "outer", "update", "--init")
     assert list_changed_paths(repository) == ["runbooks/zircon.md"]
+    run_submodule_command(repository / "outer", "deinit", "inner")
+    run_git(repository / "outer", "update-index", "--cacheinfo", f"160000,{'1' * 40},inner")
+    assert "outer/inner" in list_changed_paths(repository)
 
 
 def test_init_proposes_no_ignored_folder(repository):

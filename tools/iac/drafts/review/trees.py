@@ -6,7 +6,7 @@ import os
 import re
 from collections.abc import Iterator
 from contextlib import suppress
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from posixpath import dirname, join, normpath
 
 from interlock.core.errors import BadInput, InterlockError
@@ -63,6 +63,12 @@ class _Tree:
         """Return the commit of each submodule by its path."""
         entries = self.unread.items()
         return {path: entry.blob for path, entry in entries if entry and entry.mode == SUBMODULE_MODE}
+
+    def move_pin(self, path: str, commit: str) -> None:
+        self.unread[path] = TreeEntry(SUBMODULE_MODE, commit, size=None)
+        self.submodules = tuple(
+            replace(pin, commit=commit) if pin.path == path else pin for pin in self.submodules
+        )
 
     def replace_pin(self, path: str, submodule_tree: _Tree) -> None:
         del self.unread[path]
@@ -174,6 +180,9 @@ def _read_submodules(
     for parent, path in pending_submodules:
         submodule = open_submodule(parent, git.root / path)
         if submodule is None:
+            with suppress(InterlockError):  # without a checkout, only Git's index can move the pin
+                staged_commit = parent.read("rev-parse", "--verify", f":0:{parent.inside(git.root / path)}")
+                after.move_pin(path, staged_commit.decode().strip())
             continue
         new_tree = _read_commit(repository, submodule, submodule.commit, contents, folder=path)
         after.replace_pin(path, new_tree)
