@@ -22,7 +22,7 @@ class _KustomizationLoader(BoundedLoader):
     """Reads the `=` of `delimiter: =` as text, as Kustomize does. PyYAML refuses it."""
 
 
-_KustomizationLoader.add_constructor("tag:yaml.org,2002:value", BoundedLoader.construct_yaml_str)
+_KustomizationLoader.add_constructor("tag:yaml.org,2002:value", lambda _, node: node.value)
 
 
 @dataclass(frozen=True)

@@ -61,7 +61,7 @@ class PathSelection:
         """Return what remains of each pattern that leads to the path."""
         if path not in self._open_steps:
             name = basename(path)
-            remainders = set()
+            remainders: set[tuple[str, ...]] = set()
             for steps in self._follow_path(dirname(path)):
                 is_match = steps[0] == name or ("*" in steps[0] and fnmatchcase(name, steps[0]))
                 if steps[0] == "**":
