@@ -331,3 +331,12 @@ def test_what_was_previewed_on_a_replay_opens_nothing(world: GitWorld, forge: Fo
 
 def test_the_refusal_of_a_direct_change_names_the_pull_request(world: GitWorld) -> None:
     assert "request pull-request" in world.scale().note
+
+
+def test_the_card_hides_a_declared_value_in_the_edited_line_and_the_commit_keeps_it(world, forge):
+    secret = "Xk3v" + "Rt8w" * 2
+    manifest = MANIFEST.replace("the load test", secret)
+    forge.push({FILE: manifest, "db.yaml": f"kind: Secret\nstringData:\n  login: {secret}\n"})
+    change = world.carry_out(world.ask())
+    assert secret not in repr(vars(world.change_store.get(change.id)[0]))
+    assert f"256Mi  # see {secret}".encode() in forge.files(forge.pulls[0].branch)[FILE]

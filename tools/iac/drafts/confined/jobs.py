@@ -12,6 +12,7 @@ from interlock.approvals.forges.archive import unpack_snapshot
 from interlock.approvals.framework.repositories import FileVersions, RepositoryArchive, compute_git_blob_hash
 from interlock.core.drafts.model import Draft
 from interlock.core.drafts.preview import AddressChange, ChangePreview
+from interlock.core.formats.file_tree import Files
 from interlock.core.policy.source_access import SourceFiles
 from interlock.core.process.confined_calls import ask_parent
 from interlock.tools.iac.drafts.confined.handlers import TerraformCode
@@ -80,7 +81,21 @@ def find_edit(archive: RepositoryArchive, search: EditSearch) -> tuple[CheckedEd
             search.changes,
             other_deliveries=other_deliveries,
         )
+    checked_edit = _hide_declared_copies(checked_edit, snapshot.files)
     return checked_edit, compute_git_blob_hash(snapshot.files[checked_edit.edit.path])
+
+
+def _hide_declared_copies(checked_edit: CheckedEdit, files: Files) -> CheckedEdit:
+    """The card quotes each edited line whole. The bytes to commit stay as they are."""
+    from interlock.index.declared_secrets import collect_tree_secrets
+    from interlock.index.sensitive_values import SensitiveNames
+
+    secrets = collect_tree_secrets(files, SensitiveNames())
+    splices = tuple(
+        replace(splice, old=secrets.hide_copies(splice.old), new=secrets.hide_copies(splice.new))
+        for splice in checked_edit.edit.splices
+    )
+    return replace(checked_edit, edit=replace(checked_edit.edit, splices=splices))
 
 
 def list_address_changes(files: list[FileVersions]) -> list[AddressChange]:
