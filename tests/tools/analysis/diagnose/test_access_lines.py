@@ -3,10 +3,14 @@
 from __future__ import annotations
 
 import random
+from datetime import UTC, datetime
 from pathlib import Path
+from types import SimpleNamespace
 
 import pytest
 
+from interlock.core.clusters.objects import ObjectRef
+from interlock.tools.analysis.diagnose.inputs.server_failures import find_failed_requests
 from interlock.tools.analysis.diagnose.problem import parse_problems
 from interlock.tools.sources.logs.access_lines import parse_access_log_line
 from tests.tools.analysis.diagnose.diagnosing import Diagnose
@@ -53,3 +57,17 @@ def test_failing_requests_are_found_in_any_format(
     assert parse_problems(told.data)[0].check == "server_errors"
     assert words in told.data["brief"]
     assert not told.unverified()
+
+
+@pytest.mark.parametrize("template", FORMATS.values(), ids=FORMATS)
+@pytest.mark.parametrize(("status", "has_failed"), [(401, True), (200, False)])
+def test_requests_that_all_fail_are_found_in_every_format(template, status, has_failed):
+    now = datetime(2026, 5, 6, tzinfo=UTC)
+    texts = [
+        template.format(method="OPTIONS", path="/cart", status=204),
+        template.format(method="GET", path="/readyz", status=200),
+        template.format(method="PUT", path="/cart", status=status),
+    ]
+    lines = [SimpleNamespace(at=now, text=text, warns=False) for text in texts * 10]
+    failed_requests = find_failed_requests(ObjectRef("Deployment", NS, "api"), lines, start=now)
+    assert (failed_requests is not None) is has_failed

@@ -12,6 +12,7 @@ from collections import Counter, defaultdict
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from datetime import datetime, timedelta
+from functools import cache
 
 from interlock.core.clusters.objects import ObjectRef
 from interlock.core.text.linear_regex import LineBlocks, compile_linear
@@ -134,15 +135,22 @@ def _is_failure(status: str) -> bool:
 
 def _list_responses(lines: Sequence[WorkloadLogLine], is_failure: Callable[[str], bool]) -> list[_Response]:
     """Return the responses that the workload gave, or none if no line can be a failure."""
-    matches = list(LineBlocks([line.text for line in lines]).iter_matching_lines(STATUS_PATTERN))
-    statuses = [match["status"] or match["summary_status"] or match["grpc_code"] for _, match in matches]
-    if not any(map(is_failure, statuses)):
+    blocks = LineBlocks([line.text for line in lines])
+    status_by_index = {
+        index: match["status"] or match["summary_status"] or match["grpc_code"]
+        for index, match in blocks.iter_matching_lines(STATUS_PATTERN)
+        if not match["status"] or _is_own_response(lines[index].text, is_bare_code=bool(match["bare_code"]))
+    }
+    parse_line = cache(parse_access_log_line)
+    for index, _ in blocks.iter_matching_lines(HTTP_METHOD_PATTERN):
+        if request := parse_line(lines[index].text):
+            status_by_index[index] = request.status
+    if not any(map(is_failure, status_by_index.values())):
         return []
     return [
         (lines[index], status)
-        for (index, match), status in zip(matches, statuses, strict=True)
-        if (not match["status"] or _is_own_response(lines[index].text, is_bare_code=bool(match["bare_code"])))
-        and not PROBE_REQUEST_PATTERN.search(lines[index].text)
+        for index, status in sorted(status_by_index.items())
+        if not PROBE_REQUEST_PATTERN.search(lines[index].text)
         and not _GRPC_CLIENT_PATTERN.search(lines[index].text)
     ]
 
@@ -157,7 +165,7 @@ def _is_own_response(text: str, *, is_bare_code: bool) -> bool:
     has_path = bool(_PATH_FIELD_PATTERN.search(text))
     if is_bare_code:  # stores, countries and mail servers have codes too
         return has_method and has_path
-    if has_path or parse_access_log_line(text):
+    if has_path:
         return True
     # A server logs the path of a request, and a client the whole URL.
     return "://" not in text and (has_method or bool(_REQUEST_WORD_PATTERN.search(text)))
