@@ -23,7 +23,7 @@ from interlock.core.clusters.addresses import Setting, iter_service_candidates
 from interlock.core.clusters.objects import KubeObject, ObjectRef
 from interlock.core.clusters.pod_template import get_pod_spec, list_config_references
 from interlock.core.clusters.reader import ClusterReads
-from interlock.core.errors import BadInput, NotFound, NotServed
+from interlock.core.errors import BadInput, Forbidden, NotFound, NotServed
 
 _WHOLE_CLUSTER = ""
 _DEFAULT_DOMAIN_LABELS = ["cluster", "local"]
@@ -139,7 +139,9 @@ class _AddressBook:
         elif len(labels) in (2, 3) and labels[-1] != own_namespace and self._has_namespace(labels[-1]):
             yield labels[-1]
         elif len(labels) > 3:  # A cloud gives its load balancers such long names.
-            yield from self._namespaces_by_balancer_name.get(".".join(labels), ())
+            # Without the right to list all Services, the name is one more outside host, which we cannot judge.
+            with suppress(Forbidden):
+                yield from self._namespaces_by_balancer_name.get(".".join(labels), ())
 
     def _has_namespace(self, name: str) -> bool:
         if name:

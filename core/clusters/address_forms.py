@@ -20,6 +20,8 @@ _WORD_PATTERN = re.compile(r"[\w.-]+")
 _VARIABLE_PATTERN = re.compile(r"[$%]\w+")
 # As an entry of its own, such as in NO_PROXY, the cluster's domain names no host.
 _BARE_DOMAIN_PATTERN = re.compile(r"(?<![^\s,|*=])\.?(?:svc|(?:svc\.)?cluster\.local)\.?(?![^\s,|])")
+# No host begins with a dot, so `.env.prod` is a file. After a variable, such a word is the rest of a host.
+_DOT_FILE_PATTERN = re.compile(r"""(?<![^\s,/=:\[])["']?(?:\.(?!svc\b|pod\b)[\w-]++){1,2}(?!\.)""")
 _IPV4_PATTERN = re.compile(r"(?<![\d.])\d{1,4}(?:\.\d{1,4}){3}(?!\d)")
 _IPV6_PATTERN = re.compile(r"(?<!\w)[0-9a-f]{0,4}:[0-9a-f]{0,4}:[0-9a-f:.]{0,45}+(?!\w)")
 # The C library also accepts 167772169, 0xa000009 and 10.9. Only their place tells them from other numbers.
@@ -31,7 +33,8 @@ _FIRST_ROUTED_ADDRESS = IPv4Address("1.0.0.0")
 def iter_possible_addresses(setting: Setting) -> Iterator[str | IpAddress]:
     """Yield each IP address, and each host name in lower case and without a final dot."""
     text = unquote(setting.value).lower()
-    literal_text = _VARIABLE_PATTERN.sub("$", _BARE_DOMAIN_PATTERN.sub("", text))
+    host_text = _DOT_FILE_PATTERN.sub("", _BARE_DOMAIN_PATTERN.sub("", text))
+    literal_text = _VARIABLE_PATTERN.sub("$", host_text)
     for word in _WORD_PATTERN.findall(literal_text):
         name = word.rstrip(".")
         if "." in name and not name.replace(".", "").isdigit():

@@ -6,7 +6,7 @@ import pytest
 
 from interlock.approvals.framework.writes import Create, Evict
 from interlock.approvals.policy.reach import collect_addressed_namespaces, concerns_node_access
-from interlock.core.errors import NotServed
+from interlock.core.errors import Forbidden, NotServed
 from tests.support.gate.board import Board
 
 NODE_POD = {
@@ -128,6 +128,11 @@ def collect_namespaces(board, before, after):
         ("https://b2.elb.cloud.example/", set()),
         ("api.office.cluster.local", {""}),
         ("$(SERVICE).office", {"office"}),
+        ("${POD}.db.office", {"office"}),
+        ('"$POD".db.office', {"office"}),
+        (".office.svc", {"office"}),
+        (".env.office", set()),
+        ('--env-file=/app/.env.office [".env.office"]', set()),
         ("localhost-proxy.office", {"office"}),
         ("API.Office.svc.Corp.Example.:80", {"office"}),
         ("_pg._tcp.db.office.svc.cluster.local", {"office"}),
@@ -170,6 +175,15 @@ def test_an_address_is_new_under_another_key_or_a_second_time(board):
 @pytest.mark.parametrize("value", ["30", "1.2.3", "12:30:45", "std::vector", "[::1]:80", "0.0.0.0:80"])
 def test_a_value_that_is_no_address_needs_no_right_to_list_the_cluster(board, value):
     assert collect_namespaces(SimpleNamespace(get=board.get), {}, {"mode": value}) == set()
+
+
+@pytest.mark.parametrize("value", [".env", ".env.office", "sqs.eu-west-1.cloud.example"])
+def test_a_file_or_a_long_outside_name_needs_no_right_beyond_the_namespace(value):
+    def refuse_read(*_, **__):
+        raise Forbidden("only the namespace shop may be read")
+
+    cluster = SimpleNamespace(get=refuse_read, list_objects=refuse_read)
+    assert collect_namespaces(cluster, {}, {"key": value}) == set()
 
 
 def test_the_services_are_read_whole_for_an_ip_address():
