@@ -115,9 +115,10 @@ def build_ingress(class_name, annotated_class=""):
         (None, build_database(), ["not-judged"]),
         (build_ingress("nginx"), build_ingress("edge"), ["not-judged"]),
         (build_ingress("nginx"), build_ingress("nginx", annotated_class="edge"), ["not-judged"]),
+        (build_ingress("nginx", "edge"), build_ingress("edge", "nginx"), ["not-judged"]),
         (build_database({"chart": "1"}), build_database({"chart": "2"}), []),
     ],
-    ids=["changed", "new", "class", "annotated class", "labels"],
+    ids=["changed", "new", "class", "annotated class", "swapped classes", "labels"],
 )
 def test_what_no_rule_can_rate_needs_two_people(world, forge, old_text, new_text, rules):
     if old_text:

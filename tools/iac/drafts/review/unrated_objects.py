@@ -42,10 +42,11 @@ def iter_unrated_findings(change: ClusterChange) -> Iterator[ChangeFinding]:
         )
 
 
-def _collect_classes(ingress: KubeObject) -> set[str]:
-    """Controllers differ on whether the field or the annotation wins."""
+def _collect_classes(ingress: KubeObject) -> tuple[str, str]:
+    """Return the class if the field wins, and if the annotation wins. Controllers differ on that."""
     annotated_class = ingress.annotations.get("kubernetes.io/ingress.class", "")
-    return {ingress.get_text("spec", "ingressClassName"), annotated_class} - {""}
+    field_class = ingress.get_text("spec", "ingressClassName")
+    return field_class or annotated_class, annotated_class or field_class
 
 
 def _is_unknown_kind(declaration: KubeObject) -> bool:
