@@ -212,6 +212,31 @@ def test_a_worktree_with_submodules_has_the_changes_that_git_sees(calls, reposit
     assert "outer/inner" in list_changed_paths(repository)
 
 
+def test_a_submodule_that_is_another_source_shows_only_what_is_on_the_disk(calls, repository, tmp_path):
+    def review_work_tree(exclude=()):
+        sources = [KnowledgeSource(repository, exclude=exclude), KnowledgeSource(payroll, readers=("pay",))]
+        library = KnowledgeBase(sources, clean=Redactor().clean_text, rules="test")
+        return calls(library).call_tool("iac_review", {"code_only": True, "repository": "infra"})
+
+    payroll = tmp_path / "payroll"
+    address = "https://git.invalid/acme/payroll.git"
+    commit_files(payroll, {"rates.md": "private\n", "guide.md": "# Guide\n"})
+    run_git(payroll, "remote", "add", "origin", address)
+    commit_files(repository, FILES)
+    run_git(repository, "-c", "protocol.file.allow=always", "submodule", "-q", "add", payroll, "pay")
+    run_git(repository, "config", "--file", ".gitmodules", "submodule.pay.url", address)
+    commit_files(repository, {})
+    assert review_work_tree().parse_data(ChangeReview).verdict == "pass"
+    (repository / "pay/rates.md").unlink()
+    deletion = review_work_tree()
+    commit_files(repository / "pay", {"guide.md": "# Edited\n"})
+    exclusion = review_work_tree(exclude=("pay/",))
+    assert "1 changed path" in exclusion.text
+    for evidence in (deletion, review_work_tree(), exclusion):
+        assert evidence.parse_data(ChangeReview).verdict == "incomplete"
+        assert "private" not in f"{evidence.text} {evidence.data}"
+
+
 def test_init_proposes_no_ignored_folder(repository):
     commit_files(repository, FILES)
     write_files(repository, {"scratch/main.tf": CODE, "scratch/runbooks/own.md": "# Own\n"})

@@ -16,6 +16,7 @@ from interlock.index.ignored_paths import IgnoredPaths
 from interlock.tools.iac.drafts.editing.files import ChangedFile, redact_file
 from interlock.tools.iac.drafts.editing.repository import DraftRepository
 from interlock.tools.iac.drafts.preview import TreeComparison
+from interlock.tools.iac.drafts.review.connected_repositories import ConnectedRepositories
 from interlock.tools.iac.drafts.review.declared_copies import hide_declared_copies
 from interlock.tools.iac.drafts.review.ranges import CommitRange, require_git
 from interlock.tools.iac.drafts.review.sensitive_values import SensitiveValues, hide_later_marked_values
@@ -39,7 +40,10 @@ class LoadedChange:
     def __init__(self, library: KnowledgeBase, repository: DraftRepository, commits: CommitRange) -> None:
         self.library = library
         self.repository = repository
-        self._real_trees = read_changed_trees(repository, require_git(repository), commits)
+        self.connected_repositories = ConnectedRepositories(library, repository)
+        self._real_trees = read_changed_trees(
+            repository, require_git(repository), commits, self.connected_repositories
+        )
         marked_trees = hide_later_marked_values(self._real_trees, repository, commits)
         self.trees = hide_declared_copies(marked_trees, repository, commits)
         checkout = repository.named.read_checkout(repository.name)

@@ -24,11 +24,13 @@ from interlock.index.folder import walk_source_files
 from interlock.index.git import Repository
 from interlock.index.git.clean_files import collect_clean_paths
 from interlock.index.git.clone import MAX_FILE_BYTES, MAX_FILES
+from interlock.index.git.forge_links import find_local_clone
 from interlock.index.git.revisions import read_blobs
 from interlock.index.git.submodules import SUBMODULE_MODE, list_submodules, open_submodule
 from interlock.index.git.tree_entries import TreeEntry, list_tree_entries
 from interlock.index.ignored_paths import IgnoredPaths
 from interlock.tools.iac.drafts.editing.repository import DraftRepository
+from interlock.tools.iac.drafts.review.connected_repositories import ConnectedRepositories
 from interlock.tools.iac.drafts.review.ranges import CommitRange
 from interlock.tools.iac.rendering.outside_inputs import describe_outside_inputs
 
@@ -64,6 +66,9 @@ class _Tree:
         entries = self.unread.items()
         return {path: entry.blob for path, entry in entries if entry and entry.mode == SUBMODULE_MODE}
 
+    def has_content_of(self, other: _Tree) -> bool:
+        return other.files.items() <= self.files.items() and other.links.items() <= self.links.items()
+
     def move_pin(self, path: str, commit: str) -> None:
         self.unread[path] = TreeEntry(SUBMODULE_MODE, commit, size=None)
         self.submodules = tuple(
@@ -80,14 +85,30 @@ class _Tree:
         self.blobs |= submodule_tree.blobs
 
 
-def read_changed_trees(repository: DraftRepository, git: Repository, commits: CommitRange) -> ChangedTrees:
+def read_changed_trees(
+    repository: DraftRepository,
+    git: Repository,
+    commits: CommitRange,
+    connected_repositories: ConnectedRepositories,
+) -> ChangedTrees:
     contents: dict[str, bytes] = {}
     before = _read_commit(repository, git, commits.base, contents)
     after = _read_commit(repository, git, commits.head or git.commit, contents)
     if not commits.head and not repository.named.source.git:
+        submodules = _read_submodules(repository, git, after, contents)
         clean_paths = collect_clean_paths(git)
-        clean_paths |= _read_submodules(repository, git, before, after, contents)
+        for folder, submodule in submodules.items():
+            clean_paths.update(join(folder, path) for path in collect_clean_paths(submodule))
         after = _read_work_tree(repository, git, after, clean_paths)
+        for folder, submodule in submodules.items():
+            old_tree = _read_old_pin(repository, submodule, before, folder, contents)
+            if old_tree is None:
+                continue
+            # The history of another source is for its own readers. The pin that stays gives a gap.
+            addresses = _collect_addresses(submodule, before, folder)
+            if after.has_content_of(old_tree) or not any(map(connected_repositories.has_address, addresses)):
+                before.replace_pin(folder, old_tree)
+        require_small_tree(len(before.files), sum(map(len, before.files.values())))
     changed_count = len({path for path, _ in before.files.items() ^ after.files.items()})
     if changed_count > MAX_CHANGED_FILES:
         raise BadInput(
@@ -169,13 +190,14 @@ def _read_commit(
 
 
 def _read_submodules(
-    repository: DraftRepository, git: Repository, before: _Tree, after: _Tree, contents: dict[str, bytes]
-) -> set[str]:
+    repository: DraftRepository, git: Repository, after: _Tree, contents: dict[str, bytes]
+) -> dict[str, Repository]:
     """Replace the pins of the checked-out submodules by their files, because the work tree has those.
 
-    Return the paths that are clean in them.
+    Return those submodules by their folder, parents first.
     """
-    clean_paths: set[str] = set()
+    submodules: dict[str, Repository] = {}
+    prefix = join(repository.prefix, "")
     pending_submodules = [(git, path) for path in after.map_pins()]
     for parent, path in pending_submodules:
         submodule = open_submodule(parent, git.root / path)
@@ -184,17 +206,32 @@ def _read_submodules(
                 staged_commit = parent.read("rev-parse", "--verify", f":0:{parent.inside(git.root / path)}")
                 after.move_pin(path, staged_commit.decode().strip())
             continue
+        if not repository.named.source.holds(repository.to_source_path(path.removeprefix(prefix))):
+            after.move_pin(path, submodule.commit)  # an excluded one does not tell how many files change
+            continue
         new_tree = _read_commit(repository, submodule, submodule.commit, contents, folder=path)
         after.replace_pin(path, new_tree)
         pending_submodules += [(submodule, nested_path) for nested_path in new_tree.map_pins()]
-        clean_paths.update(join(path, name) for name in collect_clean_paths(submodule))
-        if old_commit := before.map_pins().get(path):
-            with suppress(InterlockError):  # a shallow clone lacks the commit, and the pin gives a gap
-                old_tree = _read_commit(repository, submodule, old_commit, contents, folder=path)
-                before.replace_pin(path, old_tree)
-    for tree in (before, after):
-        require_small_tree(len(tree.files), sum(map(len, tree.files.values())))
-    return clean_paths
+        submodules[path] = submodule
+    require_small_tree(len(after.files), sum(map(len, after.files.values())))
+    return submodules
+
+
+def _read_old_pin(
+    repository: DraftRepository, submodule: Repository, before: _Tree, folder: str, contents: dict[str, bytes]
+) -> _Tree | None:
+    if old_commit := before.map_pins().get(folder):
+        with suppress(InterlockError):  # a shallow clone lacks the commit, and the pin gives a gap
+            return _read_commit(repository, submodule, old_commit, contents, folder=folder)
+    return None
+
+
+def _collect_addresses(submodule: Repository, before: _Tree, folder: str) -> set[str]:
+    """A commit can write any address into `.gitmodules`, so ask the checkout too."""
+    addresses = {pin.url for pin in before.submodules if pin.path == folder}
+    if clone := find_local_clone(submodule.root):
+        addresses.add(clone.remote_url)
+    return addresses - {""}
 
 
 def _read_work_tree(

@@ -8,18 +8,13 @@ repository counts too, unless its source shares every file.
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
-from functools import cached_property
 
-from interlock.core.formats.git_address import GitAddress
-from interlock.index.git.forge_links import find_local_clone
 from interlock.tools.iac.drafts.preview.generated_applications import ApplicationSetComparison
 from interlock.tools.iac.drafts.preview.targets import ChangedTree
 from interlock.tools.iac.drafts.preview.units import UnitComparison
 from interlock.tools.iac.drafts.review.loaded_changes import LoadedChange
 from interlock.tools.iac.rendering.basis.model import Evaluation, Target
 from interlock.tools.iac.rendering.missing_inputs import select_missing_inputs
-from interlock.tools.knowledge.folders import KnowledgeSource
-from interlock.tools.knowledge.repositories import NamedSource
 
 
 class ChangeScope:
@@ -47,25 +42,12 @@ class ChangeScope:
     def _explain_failure(self, unit: UnitComparison) -> str:
         """An evaluation that failed may have no record of its packages, and its error can quote them."""
         reason = unit.after.fetch_failure or unit.before.fetch_failure
-        if not self._connected_names:
+        if not self._change.connected_repositories.names:
             reason = unit.error or unit.gap
         return reason or "the review says why"
 
     def is_connected(self, url: str) -> bool:
-        """Ignore the host, because a forge serves raw files and archives under other names."""
-        path = f"/{GitAddress.from_text(url).repository}/".casefold()
-        return any(f"/{name}/" in path for name in self._connected_names)
-
-    @cached_property
-    def _connected_names(self) -> set[str]:
-        repository = self._change.repository
-        own_source = repository.named.source
-        sources = self._change.library.configured_sources
-        names = [_name_repository(url) for source in sources for url in _iter_clone_urls(source)]
-        own_name = _name_repository(repository.find_address())
-        if own_name in names and not (own_source.include or own_source.exclude or repository.prefix):
-            names.remove(own_name)
-        return set(names)
+        return self._change.connected_repositories.has_address(url)
 
     def _collect_foreign_identities(self, tree: ChangedTree, units: Sequence[UnitComparison]) -> set[object]:
         evaluations = list(_iter_evaluations(tree, units))
@@ -102,17 +84,3 @@ def _iter_evaluations(
         for evaluator, target in ((tree.base, pair.before), (tree.head, pair.after)):
             if target and evaluator.is_evaluated(target):
                 yield target, evaluator.evaluate_target(target)
-
-
-def _iter_clone_urls(source: KnowledgeSource) -> Iterator[str]:
-    if source.git:
-        yield source.git.url
-    elif not source.remote:
-        for folder in ("", *NamedSource("", source).list_nested_clones()):
-            if clone := find_local_clone(source.path.resolve() / folder):
-                yield clone.remote_url
-
-
-def _name_repository(url: str) -> str:
-    names = GitAddress.from_text(url).repository.casefold().split("/")
-    return "/".join(names[-2:])
