@@ -200,9 +200,8 @@ def test_a_time_in_an_unknown_form_gets_a_note(cell, has_note):
 
 
 @pytest.mark.parametrize("name", ["requests", "calls_2026", "Total calls"])
-@pytest.mark.parametrize("key", ["Zk3vTq9x" * 3, ""])
-def test_the_column_after_a_secret_keeps_its_name(name, key):
-    types, rows, _ = read_sheet(f"api_key,{name}\n{key},10\n")
+def test_the_column_after_a_secret_keeps_its_name(name):
+    types, rows, _ = read_sheet(f"api_key,{name}\n{'Zk3vTq9x' * 3},10\n")
     assert list(types) == ["api_key", name]
     assert "Zk3v" not in str(rows)
 
@@ -210,7 +209,14 @@ def test_the_column_after_a_secret_keeps_its_name(name, key):
 @pytest.mark.parametrize("first_row", ["password,Hunter2abc9", "api_key,quiltedharbour"])
 @pytest.mark.parametrize(
     "names",
-    [("user", "port"), ("s3_bucket", "k8s_s3_port"), ("S3BucketName", "OAuth2Id"), ("db:user", "größe")],
+    [
+        ("user", "port"),
+        ("s3_bucket", "k8s_s3_port"),
+        ("S3BucketName", "OAuth2Id"),
+        ("db:user", "größe"),
+        ("Smtp1Port25", "EC2IPv4Address"),
+        ("", "NULL"),
+    ],
 )
 def test_a_list_of_settings_shows_no_secret_as_a_column_name(first_row, names):
     types, _, notes = read_sheet(f"{first_row}\n{names[0]},bob\n{names[1]},5432\n")

@@ -35,6 +35,7 @@ _DIGITS_PATTERN = re.compile(r"\d+")
 _EMPTY_CELLS = frozenset({"", "NULL"})
 _SAMPLE_LINES = 20
 _MAX_FOOTER_ROWS = 10
+_MIN_KEY_CHARS = 20
 _MAX_QUOTED_CHARS = 200
 
 
@@ -173,20 +174,22 @@ def _heads_column_of_secrets(header: list[str], rows: Rows, redacted_rows: Rows)
             for cell, redacted_cell in zip(cells, redacted_cells, strict=True)
         )
         filled_count = sum(cell.strip() not in _EMPTY_CELLS for cell in cells)
-        if 2 * secret_count > filled_count or not filled_count:
+        if 2 * secret_count > filled_count:
             return True
     return False
 
 
 def _may_name_setting(cell: str) -> bool:
     """The names of further settings, such as `user` or `S3BucketName`, are hidden below a secret's name too."""
-    return len(_DIGITS_PATTERN.findall(cell)) < 2 or not (is_password_looking(cell) or is_uuid(cell))
+    if len(cell) < _MIN_KEY_CHARS or len(_DIGITS_PATTERN.findall(cell)) < 2:
+        return True
+    return not (is_random_looking(cell) or is_uuid(cell))
 
 
 def _redact_column_names(header: list[str], redacted_header: list[str], redactor: Redactor) -> list[str]:
     """Redact each name alone, so that none is taken for the value of the name before it."""
     return [
-        redacted_name if is_random_looking(name) else redactor.clean_text(name)
+        redacted_name if is_password_looking(name) else redactor.clean_text(name)
         for name, redacted_name in zip(header, redacted_header, strict=True)
     ]
 
