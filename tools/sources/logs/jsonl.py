@@ -43,7 +43,7 @@ from interlock.tools.sources.logs.blocks import (
 from interlock.tools.sources.logs.line_queue import BATCH_LINES, LineQueue
 from interlock.tools.sources.logs.lines import parse_json_log_line, parse_log_line
 from interlock.tools.sources.logs.match import MatchOutcome, MaySee, can_show_line, match_line_against_query
-from interlock.tools.sources.logs.multiline import MultilineRecord
+from interlock.tools.sources.logs.multiline import MultilineRecord, has_unparsed_time
 from interlock.tools.sources.logs.redacted_search import search_local_lines
 from interlock.tools.sources.logs.skipped_secrets import CopyLister, SkippedSecrets
 
@@ -54,6 +54,9 @@ LARGE_FILE_BYTES = 4_000_000
 Smaller files are parsed completely, which takes less than a second.
 """
 LOG_FILE_SUFFIXES = frozenset({".jsonl", ".ndjson", ".log"})
+_BORROWED_TIME_REMARK = (
+    "some lines begin with a time that cannot be parsed, and got the time of a nearby line"
+)
 _MAX_FIELD_LENGTH, _MAX_FIELDS = 100, 20
 _HeapEntry = tuple[float, tuple[str, int], LogLine, CopyLister | None]
 _Candidate = tuple[datetime | None, MatchOutcome, bool, CopyLister | None]
@@ -211,6 +214,7 @@ class LineCollector:
     oldest_read: datetime | None = None
     has_more: bool = False
     undated_count: int = 0
+    has_borrowed_times: bool = False
     logs_without_levels: list[str] = field(default_factory=list)
     record: MultilineRecord | None = None
     """The latest record, while more of its rows may follow."""
@@ -345,6 +349,8 @@ class LineCollector:
         if not can_show:
             self.withheld_count += 1
             return
+        if timestamp and has_unparsed_time(line):
+            self.has_borrowed_times = True
         if not self._is_in_time_window(timestamp):
             self.outside_window_count += 1
             self.newest_outside_window = max(
@@ -379,6 +385,7 @@ class LineCollector:
             has_more=self.has_more,
             oldest_read=self.oldest_read,
             undated_count=self.undated_count,
+            remarks=(_BORROWED_TIME_REMARK,) if self.has_borrowed_times else (),
             logs_without_levels=tuple(self.logs_without_levels),
         )
 

@@ -78,7 +78,9 @@ Each name maps to the meaning of numbers in that field.
 
 _LEVEL_KEY_REGEX = r"""\b(?i:level|lvl|severity(?:_?text)?|log[._]?level|levelname)(?:=|\\?": ?)\\?["']?"""
 _KEY_VALUE_TEMPLATE = _LEVEL_KEY_REGEX + r"(?i:{word})\b"
-_STATED_LEVEL_PATTERN = re.compile(_LEVEL_KEY_REGEX + r"([^\W\d_]{1,14}|\d{1,4})\b")
+_STATED_LEVEL_PATTERN = re.compile(rf"(?<![?&.]){_LEVEL_KEY_REGEX}([^\W\d_]{{1,14}}|\d{{1,4}})\b")
+"""In a URL's query or in a nested field such as `player.level`, the key means something else."""
+_FIELDS_START_PATTERN = re.compile(r"\{|[\w.@-]+=")
 _WORD_MARKERS = (
     r"""(?:^|[^\w/="'-])(?:{upper})\d?(?:$|[^\w/=.-]|[.-]\s)""",  # ERROR, [WARN ], app.INFO:, ERRO[0001]
     r"(?:[\[<|]|\B\() ?(?:\w+:)?(?i:{word})\d? *[\])>|]",  # [error], [core:warn], [Note], <info>
@@ -153,7 +155,9 @@ def parse_level_field(name: str, value: str) -> str:
 
 
 def find_stated_level(text: str) -> str:
-    """Return the word or number after a key such as `level=`, whether or not it is a known level, or ''."""
+    """Return the known or unknown level in JSON or logfmt, or ''. A sentence states none."""
+    if not _FIELDS_START_PATTERN.match(text):
+        return ""
     match = _STATED_LEVEL_PATTERN.search(text, 0, _MAX_SCANNED_LENGTH)
     return match[1] if match else ""
 

@@ -154,6 +154,10 @@ def can_continue_record(line: LogLine) -> bool:
     return is_detail_row(line.message) or _can_be_plain_row(line)
 
 
+def has_unparsed_time(line: LogLine) -> bool:
+    return line.at is None and bool(_LEADING_CLOCK_PATTERN.match(line.message))
+
+
 def _can_be_plain_row(line: LogLine) -> bool:
     text = line.message
     if _can_be_in_trace(text):

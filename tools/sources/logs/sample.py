@@ -117,7 +117,10 @@ def describe_unknown_levels(lines: Iterable[LogLine]) -> list[str]:
     for line in lines:
         if not line.level:
             labels = [tag.replace(":", "=", 1) for tag in line.tags]
-            stated_levels.add(find_stated_level(" ".join([line.text, *labels])))
+            fields = [
+                f"{name}={value}" for name, value in line.fields.items() if name.lower() in LEVEL_FIELDS
+            ]
+            stated_levels.update(map(find_stated_level, [line.message, *fields, *labels]))
     unknown_levels = sorted(stated_levels - {""})
     if not unknown_levels:
         return []

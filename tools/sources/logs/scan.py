@@ -33,6 +33,7 @@ from interlock.tools.sources.logs.formats import is_partial_line, rejoin_split_l
 from interlock.tools.sources.logs.jsonl import LineCollector
 from interlock.tools.sources.logs.levels import build_level_prefilter_regex
 from interlock.tools.sources.logs.line_queue import BATCH_LINES
+from interlock.tools.sources.logs.match import can_show_line
 from interlock.tools.sources.logs.multiline import (
     MultilineRecord,
     can_continue_record,
@@ -118,7 +119,8 @@ class FileScan:
         self._collector.previous_time = self._find_first_timestamp(iter(rows))
         self._collector.note_first_time(self._collector.previous_time)
         lines = filter(None, (self._parse_line(0, row) for row in rows))
-        if self._collector.query.level and is_mostly_without_levels(lines):
+        readable_lines = (line for line in lines if can_show_line(line, self._collector.may_see))
+        if self._collector.query.level and is_mostly_without_levels(readable_lines):
             self._collector.logs_without_levels.append(self._path)
 
     def _report_unsplit_lines(self, block: _Block) -> None:

@@ -345,6 +345,8 @@ def drop_irrelevant_fields(line: LogLine, query: LogQuery) -> LogLine:
     """
 
     def is_relevant_field(name: str) -> bool:
+        if name == "level" and not line.level:  # an unknown level
+            return True
         value = line.fields[name]
         if name in REASON_FIELDS:
             return str(value) not in line.message

@@ -6,6 +6,8 @@ import json
 
 import pytest
 
+from interlock.tools.sources.logs.backend import LogQuery
+from interlock.tools.sources.logs.jsonl import LineCollector
 from interlock.tools.sources.logs.lines import parse_log_line
 from interlock.tools.sources.logs.multiline import join_records
 from interlock.tools.sources.logs.sample import describe_unknown_levels
@@ -16,7 +18,7 @@ from tests.tools.sources.logs.seeded_stores import Written
 
 
 def parse_rows(rows):
-    return [parse_log_line(row).to_log_line("", 0) for row in rows]
+    return [parse_log_line(row).to_log_line("", number) for number, row in enumerate(rows)]
 
 
 @pytest.mark.parametrize("time", ["20171223-22:15:9:606", "2017-12-23 2:5:9", "[22:15:30]"])
@@ -33,6 +35,10 @@ def test_a_line_that_begins_with_any_time_is_a_record(time):
         ("lvl=OOPS msg=full", "OOPS"),
         ("level=info msg=fine", ""),
         ("the level is high", ""),
+        ("compression level=9 chosen", ""),
+        ("path=/map?level=12 took=3", ""),
+        ("10.0.0.1 GET /map?level=12 done", ""),
+        ('{"msg": "promoted", "player": {"level": 7}}', ""),
     ],
 )
 def test_only_a_stated_and_unknown_level_is_named(row, word):
@@ -53,3 +59,11 @@ def test_an_empty_search_by_level_names_an_unknown_level(kind, tmp_path, serve, 
         settings = serve_lines(kind, serve, lines)
     search = product({"prod": settings}, redaction=NO_RIGHT).call_tool("log_search", {"level": "error"})
     assert "FEHLER" in str(search.data["incomplete"])
+
+
+@pytest.mark.parametrize(("row", "is_named"), [("[9:05:07] flushed", True), ("\tat a.B.c(B.java:1)", False)])
+def test_a_borrowed_time_is_named(row, is_named):
+    collector = LineCollector(LogQuery())
+    for line in parse_rows(["2027-01-09T09:05:00Z ERROR failed", row]):
+        collector.add_line(line)
+    assert bool(collector.build_page().remarks) == is_named

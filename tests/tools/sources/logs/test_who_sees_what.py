@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 from collections.abc import Callable
 from pathlib import Path
 from typing import Any
@@ -145,6 +146,21 @@ def test_hidden_lines_change_nothing_in_a_search(serve: Serve, product: Open, ar
     loki.push(nanoseconds(minutes_ago(9)), "zircon", job="x", namespace="hr")
     after = search(runtime, ENGINEER, **args)
     assert (after.text, after.limits, after.data) == (before.text, before.limits, before.data)
+
+
+@pytest.mark.parametrize("kind", ["loki", "files"])
+def test_only_the_unknown_levels_of_readable_lines_are_named(serve, product, tmp_path, kind):
+    loki, at, rows = Loki(), minutes_ago(5), []
+    for namespace, level in (("shop", "ERREUR"), ("shop", "info"), ("hr", "GEHEIM")):
+        origin = {"namespace_name": namespace}
+        rows.append(json.dumps({"time": at.isoformat(), "kubernetes": origin, "level": level, "msg": "full"}))
+        loki.push(nanoseconds(at) + len(rows) * 10**9, rows[-1], job="x", namespace=namespace)
+    (tmp_path / "app.log").write_text("\n".join(rows))
+    location = {"url": serve(loki)} if kind == "loki" else {"paths": [str(tmp_path / "app.log")]}
+    runtime = product({"all": {"kind": kind, **location}}, policy={"access": ACCESS})
+    evidence = search(runtime, ENGINEER, level="error")
+    assert "ERREUR" in evidence.text and "most lines" not in evidence.text
+    assert "GEHEIM" not in str((evidence.text, evidence.limits, evidence.data))
 
 
 def test_a_groups_namespace_takes_no_line_from_full_readers(url: str, product: Open) -> None:

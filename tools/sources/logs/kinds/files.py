@@ -97,7 +97,7 @@ class FileStore:
             return self._search_files(replace(query, max_counted=0), may_see)  # too few newer hits matched
         is_stale = query.start is not None and read_modification_time(files[0]) < query.start.timestamp()
         remarks = (f"no file of {self._name} was written to within the window",) if is_stale else ()
-        return replace(page, searched_stores=(self._name,), remarks=remarks)
+        return replace(page, searched_stores=(self._name,), remarks=(*page.remarks, *remarks))
 
     def check(self) -> str:
         """Return a status text with the number of matching files."""
