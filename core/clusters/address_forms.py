@@ -20,8 +20,8 @@ _WORD_PATTERN = re.compile(r"[\w.-]+")
 _VARIABLE_PATTERN = re.compile(r"[$%]\w+")
 # As an entry of its own, such as in NO_PROXY, the cluster's domain names no host.
 _BARE_DOMAIN_PATTERN = re.compile(r"(?<![^\s,|*=])\.?(?:svc|(?:svc\.)?cluster\.local)\.?(?![^\s,|])")
-# No host begins with a dot, so `.env.prod` is a file. After a variable, such a word is the rest of a host.
-_DOT_FILE_PATTERN = re.compile(r"""(?<![^\s,/=:\[])["']?(?:\.(?!svc\b|pod\b)[\w-]++){1,2}(?!\.)""")
+# No host begins with a dot, so `.env.prod` is a file. After a variable or `+`, it is the rest of a host.
+_DOT_FILE_PATTERN = re.compile(r"""(?<![^\s,/=:\[])(?<!\+\s)["']?(?:\.(?!svc\b|pod\b)[\w-]++){1,2}(?!\.)""")
 _IPV4_PATTERN = re.compile(r"(?<![\d.])\d{1,4}(?:\.\d{1,4}){3}(?!\d)")
 _IPV6_PATTERN = re.compile(r"(?<!\w)[0-9a-f]{0,4}:[0-9a-f]{0,4}:[0-9a-f:.]{0,45}+(?!\w)")
 # The C library also accepts 167772169, 0xa000009 and 10.9. Only their place tells them from other numbers.

@@ -130,6 +130,7 @@ def collect_namespaces(board, before, after):
         ("$(SERVICE).office", {"office"}),
         ("${POD}.db.office", {"office"}),
         ('"$POD".db.office', {"office"}),
+        ("host = name + '.db.office'", {"office"}),
         (".office.svc", {"office"}),
         (".env.office", set()),
         ('--env-file=/app/.env.office [".env.office"]', set()),
