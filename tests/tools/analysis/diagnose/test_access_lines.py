@@ -71,3 +71,19 @@ def test_requests_that_all_fail_are_found_in_every_format(template, status, has_
     lines = [SimpleNamespace(at=now, text=text, warns=False) for text in texts * 10]
     failed_requests = find_failed_requests(ObjectRef("Deployment", NS, "api"), lines, start=now)
     assert (failed_requests is not None) is has_failed
+
+
+@pytest.mark.parametrize(
+    ("texts", "has_failed"),
+    [
+        ([FORMATS["gin"].format(method="GET", path="/cart", status=401), "GET /keys -> 200"], True),
+        ([FORMATS["gin"].format(method="GET", path="/cart", status=200), "GET /keys -> 404"], False),
+        (["job started", "GET /cache -> 404", "job done"], False),
+        (["GET /cart -> 401"], True),
+    ],
+)
+def test_an_outgoing_call_neither_hides_nor_feigns_failing_requests(texts, has_failed):
+    now = datetime(2026, 5, 6, tzinfo=UTC)
+    lines = [SimpleNamespace(at=now, text=text, warns=False) for text in texts * 10]
+    failed_requests = find_failed_requests(ObjectRef("Deployment", NS, "api"), lines, start=now)
+    assert (failed_requests is not None) is has_failed

@@ -32,6 +32,8 @@ STATUS_PATTERN = compile_linear(
 _GRPC_SERVER_FAULTS = ("unknown", "deadlineexceeded", "unimplemented", "internal", "unavailable", "dataloss")
 """The codes that google.rpc.Code maps to a 5xx status."""
 _GRPC_CLIENT_PATTERN = compile_linear(r'(?:grpc\.component|span\.kind)"?(?:=|: ?)"?client')
+_ARROW_STATUS_PATTERN = compile_linear(r" /\S* -> [1-5]\d\d\b")
+"""Clients write `GET /x -> 404` too, so such a line does not show who answered."""
 _PATH_FIELD_PATTERN = compile_linear(r'(?:path|uri|url|route)"?(?:=|: ?)"?/', ignore_case=True)
 _REQUEST_WORD_PATTERN = compile_linear(r"\b(?:request|req|res|http)(?:\b|_)", ignore_case=True)
 _MIN_WORKLOAD_SHARE = 0.2
@@ -112,11 +114,17 @@ def find_failed_requests(
         for line, status in _list_responses(recent_lines, _is_failure)
         if not _is_preflight(line)
     ]
+    own_responses = [
+        (line, status) for line, status in responses if not _ARROW_STATUS_PATTERN.search(line.text)
+    ]
+    has_access_log = any(not line.warns for line, _ in own_responses)
+    if has_access_log and len(own_responses) >= _MIN_FAILED_REQUESTS:
+        responses = own_responses
     statuses = [status for _, status in responses]
     if len(statuses) < _MIN_FAILED_REQUESTS or not all(map(_is_failure, statuses)):
         return None
-    # A program may state a status only when it warns. Then any other line may stand for a success.
-    if all(line.warns for line, _ in responses) and len(responses) * 2 < len(recent_lines):
+    # A program may state a status only when it warns or calls. Then any other line may stand for a success.
+    if not has_access_log and len(responses) * 2 < len(recent_lines):
         return None
     usual_status, _ = Counter(statuses).most_common(1)[0]
     return FailedRequests(workload, request_count=len(statuses), usual_status=usual_status)
