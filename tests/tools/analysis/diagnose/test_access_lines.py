@@ -87,3 +87,22 @@ def test_an_outgoing_call_neither_hides_nor_feigns_failing_requests(texts, has_f
     lines = [SimpleNamespace(at=now, text=text, warns=False) for text in texts * 10]
     failed_requests = find_failed_requests(ObjectRef("Deployment", NS, "api"), lines, start=now)
     assert (failed_requests is not None) is has_failed
+
+
+@pytest.mark.parametrize(
+    ("path", "has_failed"),
+    [
+        ("/status", False),
+        ("/api/v1/status", False),
+        ("/-/ready", False),
+        ("/actuator/health", False),
+        ("/orders/7/status", True),
+        ("/v2/payments/pay_3f9a/status", True),
+    ],
+)
+def test_a_path_with_an_id_is_no_probe(path, has_failed):
+    now = datetime(2026, 5, 6, tzinfo=UTC)
+    text = FORMATS["gin"].format(method="GET", path=path, status=403)
+    lines = [SimpleNamespace(at=now, text=text, warns=False)] * 10
+    failed_requests = find_failed_requests(ObjectRef("Deployment", NS, "api"), lines, start=now)
+    assert (failed_requests is not None) is has_failed

@@ -10,8 +10,11 @@ from datetime import datetime
 from interlock.core.text.linear_regex import LineBlocks, compile_linear
 from interlock.tools.analysis.diagnose.log_lines import WorkloadLogLine
 
+_PROBE_PARENT = r"(?:^|[^\w/-]|//)[\w-]*|/(?:[a-z_-]*|v\d+)"
+"""A host, a word or a version. A probe's path is fixed, so it holds no id as `/orders/7/status` does."""
 PROBE_REQUEST_PATTERN = compile_linear(
-    r"kube-probe|/(?:healthz?|readyz?|livez?|metrics|ping|status)\b|prometheus", ignore_case=True
+    rf"kube-probe|(?:{_PROBE_PARENT})/(?:healthz?|readyz?|livez?|metrics|ping|status)\b|prometheus",
+    ignore_case=True,
 )
 _RESPONSE_STATUS_PATTERN = compile_linear(
     r"\b(?:GET|HEAD|POST|PUT|PATCH|DELETE) /\S*(?: HTTP/[\d.]+)?\"? (?:-> )?([1-5])\d\d\b"
