@@ -210,6 +210,12 @@ def test_a_worktree_with_submodules_has_the_changes_that_git_sees(calls, reposit
     run_submodule_command(repository / "outer", "deinit", "inner")
     run_git(repository / "outer", "update-index", "--cacheinfo", f"160000,{'1' * 40},inner")
     assert "outer/inner" in list_changed_paths(repository)
+    shutil.rmtree(repository / "outer")
+    assert "outer" in list_changed_paths(repository)
+    run_git(repository, "update-index", "--skip-worktree", "outer")  # as a sparse checkout does
+    assert "outer" not in list_changed_paths(repository)
+    run_git(repository, "update-index", "--force-remove", "outer")
+    assert "outer" in list_changed_paths(repository)
 
 
 def test_a_submodule_that_is_another_source_shows_only_what_is_on_the_disk(calls, repository, tmp_path):

@@ -7,6 +7,7 @@ import re
 from collections.abc import Iterator
 from contextlib import suppress
 from dataclasses import dataclass, field, replace
+from pathlib import Path
 from posixpath import dirname, join, normpath
 
 from interlock.core.errors import BadInput, InterlockError
@@ -37,6 +38,7 @@ from interlock.tools.iac.rendering.outside_inputs import describe_outside_inputs
 MAX_CHANGED_FILES = 1_000
 _MAX_TREE_BYTES = 200_000_000
 _LINK_MODE = "120000"
+_SPARSE_TAG = "S"
 _IDENT_PATTERN = re.compile(rb"\$Id(?:: ?[^$\s]{0,64} ?)?\$")
 
 
@@ -75,10 +77,13 @@ class _Tree:
             replace(pin, commit=commit) if pin.path == path else pin for pin in self.submodules
         )
 
-    def replace_pin(self, path: str, submodule_tree: _Tree) -> None:
+    def remove_pin(self, path: str) -> None:
         del self.unread[path]
-        other_submodules = (submodule for submodule in self.submodules if submodule.path != path)
-        self.submodules = (*other_submodules, *submodule_tree.submodules)
+        self.submodules = tuple(pin for pin in self.submodules if pin.path != path)
+
+    def replace_pin(self, path: str, submodule_tree: _Tree) -> None:
+        self.remove_pin(path)
+        self.submodules += submodule_tree.submodules
         self.files |= submodule_tree.files
         self.links |= submodule_tree.links
         self.unread |= submodule_tree.unread
@@ -202,9 +207,10 @@ def _read_submodules(
     for parent, path in pending_submodules:
         submodule = open_submodule(parent, git.root / path)
         if submodule is None:
-            with suppress(InterlockError):  # without a checkout, only Git's index can move the pin
-                staged_commit = parent.read("rev-parse", "--verify", f":0:{parent.inside(git.root / path)}")
-                after.move_pin(path, staged_commit.decode().strip())
+            if staged_commit := _find_staged_pin(parent, git.root / path):
+                after.move_pin(path, staged_commit)
+            else:
+                after.remove_pin(path)
             continue
         if not repository.named.source.holds(repository.to_source_path(path.removeprefix(prefix))):
             after.move_pin(path, submodule.commit)  # an excluded one does not tell how many files change
@@ -215,6 +221,16 @@ def _read_submodules(
         submodules[path] = submodule
     require_small_tree(len(after.files), sum(map(len, after.files.values())))
     return submodules
+
+
+def _find_staged_pin(parent: Repository, folder: Path) -> str | None:
+    """Without a checkout, only Git's index can move the pin. Return None if the submodule is removed."""
+    path = folder.relative_to(parent.root).as_posix()
+    entry = parent.read("ls-files", "-t", "--stage", "--", path).decode(errors="replace")
+    match entry.split():
+        case [tag, mode, commit, "0", *_] if mode == SUBMODULE_MODE:
+            return commit if tag == _SPARSE_TAG or folder.is_dir() else None
+    return None
 
 
 def _read_old_pin(
