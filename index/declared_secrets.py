@@ -34,7 +34,7 @@ from interlock.index.sensitive_values import TERRAFORM_SUFFIXES, SensitiveNames
 
 DECLARING_SUFFIXES = (*GENERATOR_FILE_SUFFIXES, *TERRAFORM_SUFFIXES, ".json")
 SENSITIVE_MARKER = "<secret:sensitive>"
-_FILE_MARKER = "<secret:secret-data>"
+FILE_MARKER = "<secret:secret-data>"
 _DECLARATION_PATTERN = (
     rb"""kind["']?:\s*["']?Secret(?:List)?\b|(?:stringData|secretGenerator|secureJsonData)["']?:"""
     rb'|resource "\w*secret|SecureString|_wo |set_sensitive|secret"? *\{|(?:secret|sensitive|encrypted|masked) *= *true'
@@ -81,8 +81,13 @@ class DeclaredSecrets:
         """Hide each line of a secret file. Other files stay as they are."""
         if not self.has_file(path):
             return text
-        keeps_key = path not in self.file_paths
-        return "\n".join(_hide_line(line, keeps_key=keeps_key) for line in text.split("\n"))
+        return "\n".join(_hide_line(line, self.find_visible_key(path, line)) for line in text.split("\n"))
+
+    def find_visible_key(self, path: str, line: str) -> str:
+        """Return the start of a secret file's line that is no secret."""
+        is_env_file = path in self.env_paths and path not in self.file_paths
+        key = _ENV_KEY_PATTERN.match(line) if is_env_file else None
+        return key[0] if key else ""
 
     def hide_copies(self, text: str) -> str:
         for spelling in self.find_copies(text.encode(errors="replace")):
@@ -207,10 +212,8 @@ def _is_distinctive(name: str, value: str) -> bool:
     return is_telling_password(value) and not _PLAIN_NAME_PATTERN.fullmatch(value)
 
 
-def _hide_line(line: str, *, keeps_key: bool) -> str:
-    key = _ENV_KEY_PATTERN.match(line) if keeps_key else None
-    visible_start = key[0] if key else ""
+def _hide_line(line: str, visible_start: str) -> str:
     value = line.removeprefix(visible_start).strip()
     if not value or MARKER_TEXT_PATTERN.fullmatch(value):  # a marker's number shows whether the value changed
         return line
-    return visible_start + _FILE_MARKER
+    return visible_start + FILE_MARKER

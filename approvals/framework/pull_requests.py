@@ -202,7 +202,12 @@ class PullRequestAction(StepsAction[ArgsT]):
             repository_change=plan.preview,
             quoted_repository=plan.repository,
             quoted_lines=line_changes,
-            address_changes=self.list_address_changes(args, plan.commit, context),
+            address_changes=tuple(
+                change
+                for change in self.list_address_changes(args, plan.commit, context)
+                # Its diff would show the values of a Secret.
+                if not (plan.preview and plan.preview.is_secret_file(change.file.path))
+            ),
         )
 
     def list_address_changes(

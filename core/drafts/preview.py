@@ -249,6 +249,9 @@ class ChangePreview(StrictModel):
                 assessment += ChangeAssessment.from_findings(findings)
         return assessment
 
+    def is_secret_file(self, path: str) -> bool:
+        return describe_secret_file(path) in self.gaps
+
     def group_effects(self) -> list[tuple[str, tuple[str, ...]]]:
         """Return a heading and the lines of each effect. Places with equal lines share an entry."""
         effect_counts = Counter(effect.unit for effect in self.effects)
@@ -289,3 +292,8 @@ class ChangePreview(StrictModel):
         for heading, lines in self.group_effects():
             yield heading
             yield from (f"  {line}" for line in lines)
+
+
+def describe_secret_file(path: str) -> str:
+    """Return the gap that each changed file of a `secretGenerator` has."""
+    return f"{path}: it changes a file that a Secret is made from, whose stored values are left out"

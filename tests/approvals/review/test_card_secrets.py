@@ -83,7 +83,7 @@ def test_a_file_that_feeds_a_secret_shows_no_lines(source, is_deleted):
     after = {"prod/kustomization.yaml": "resources: []\n"} if is_deleted else edited
     preview = compare_trees(before, after).build_preview()
     assert VALUE not in preview.model_dump_json()
-    assert "prod/in/s.properties: its lines are left out, because a Secret is made from it" in preview.gaps
+    assert preview.is_secret_file("prod/in/s.properties")
 
 
 @pytest.mark.sandbox
@@ -120,3 +120,29 @@ def test_a_card_hides_the_copy_of_a_value_that_another_file_declares():
     )
     assert secret not in preview.model_dump_json()
     assert "+  greeting: hi <secret:sensitive>" in preview.files[0].diff
+
+
+@pytest.mark.sandbox
+@pytest.mark.parametrize(
+    ("old_text", "new_text", "lines"),
+    [
+        ("info", "warn", ["-LEVEL=<secret:secret-data>", "+LEVEL=warn"]),
+        ("tree", "cake", ["-CONN=<secret:secret-data>", "+CONN=<secret:secret-data>cake"]),
+        ("CONN=", "A", ["-CONN=<secret:secret-data>", "+A<secret:secret-data>"]),
+    ],
+)
+def test_a_card_shows_the_keys_and_the_drafted_text_of_a_secret_file(old_text, new_text, lines):
+    content = f"LEVEL=info\nCONN={VALUE}\nOTHER=chestnut\n".encode()
+    generator = b"secretGenerator:\n- name: s\n  envs: [app.env]\n"
+    start = content.index(old_text.encode())
+    hunk = Hunk(start=start, end=start + len(old_text), text=new_text)
+    file = DraftFile.from_hunks("prod/app.env", content, [hunk])
+    preview = check_and_preview_draft(
+        Snapshot({"prod/kustomization.yaml": generator, "prod/app.env": content}),
+        Draft(repository="infra", base_commit="", files=(file,)),
+        redact=Redactor().clean_text,
+        environments=None,
+        workspaces=None,
+    )
+    assert preview.files[0].diff.splitlines()[1:] == lines
+    assert not any(text in preview.model_dump_json() for text in ("plum", "chestnut", "changes nothing"))

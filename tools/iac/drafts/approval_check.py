@@ -27,6 +27,7 @@ from interlock.tools.iac.drafts.rendered_rules import list_rendered_refusals
 from interlock.tools.iac.drafts.review.assessment import assess_units_offline
 from interlock.tools.iac.drafts.review.namespaces import can_change_objects, collect_unrendered_namespaces
 from interlock.tools.iac.drafts.review.related_fields import list_unit_related_lines
+from interlock.tools.iac.drafts.secret_diffs import format_secret_diff
 from interlock.tools.iac.edits.draft_rules import list_draft_refusals
 from interlock.tools.iac.edits.inputs import iter_folders_with_export_rules
 from interlock.tools.iac.rendering.basis.setup import DEFAULT_SETUP, EvaluationSetup
@@ -69,6 +70,7 @@ def check_and_preview_draft(
     _require_visible_text(draft, new_files, lambda text: secrets.hide_copies(redact(text)))
     build_preview = partial(
         _build_assessed_preview,
+        draft=draft,
         redact=redact,
         environments=environments,
         workspaces=workspaces,
@@ -121,6 +123,7 @@ def _require_no_refusal(refusals: Sequence[str]) -> None:
 def _build_assessed_preview(
     comparison: TreeComparison,
     *,
+    draft: Draft,
     redact: Callable[[str], str],
     environments: Sequence[str] | None,
     workspaces: Workspaces | None,
@@ -128,6 +131,16 @@ def _build_assessed_preview(
     secrets: DeclaredSecrets,
 ) -> ChangePreview:
     preview = comparison.build_preview(environments, workspaces)
+    secret_diffs = {
+        file.path: redact(format_secret_diff(file, change.before or b"", secrets))
+        for change in comparison.changes
+        for file in draft.files
+        if file.path == change.path and preview.is_secret_file(file.path)
+    }
+    files = (
+        file.model_copy(update={"diff": secret_diffs.get(file.path, file.diff)}) for file in preview.files
+    )
+    preview = preview.model_copy(update={"files": tuple(files)})
     assessed_units = assess_units_offline(comparison.units, namespace)
     findings = (
         finding.model_copy(

@@ -20,6 +20,7 @@ from interlock.core.drafts.preview import (
     LabelChange,
     UnitEffect,
     UsedPackage,
+    describe_secret_file,
 )
 from interlock.core.formats.file_tree import Files
 from interlock.core.formats.missing_paths import MissingPath
@@ -76,7 +77,6 @@ _MAX_REVIEW_DIFFERENCES = 200
 _BATCH_PAIRS = 12
 RENDERING_THREADS = 3
 """Two programs run at a time, while the third thread prepares or reads."""
-_SECRET_FILE_NOTE = "its lines are left out, because a Secret is made from it"  # noqa: S105 - a message
 
 
 class TreeComparison:
@@ -273,8 +273,8 @@ class TreeComparison:
         secret_paths = {*iter_secret_source_paths(self.old_files), *iter_secret_source_paths(self.new_files)}
         open_files = [file for file in self.changes if file.path not in secret_paths]
         warnings += iter_no_effect_warnings(open_files, self._target_units)
-        warnings += iter_address_warnings(self.changes)
-        files = self.changes
+        warnings += iter_address_warnings(open_files)
+        files = open_files
         if accepts_inert_edits:
             files = [file for file in files if not needs_no_rendering(file, self._target_units)]
             with use_setup(self._tree.head.setup):
@@ -283,7 +283,7 @@ class TreeComparison:
         gaps = list(iter_gaps(files, self._target_units, failed_parents, is_review=accepts_inert_edits))
         if not self.is_listing_complete:
             gaps.insert(0, f"other environments may change too: {LATE_NOTE}")
-        gaps += [f"{file.path}: {_SECRET_FILE_NOTE}" for file in self.changes if file.path in secret_paths]
+        gaps += [describe_secret_file(file.path) for file in self.changes if file.path in secret_paths]
         read_paths = collect_template_reads(self.new_files, self._tree.changed_paths)
         gaps += [f"{path}: a Helmfile template reads it with readFile" for path in sorted(read_paths)]
         gaps += self._submodules.iter_gaps(self._tree.head)
