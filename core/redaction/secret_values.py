@@ -55,7 +55,7 @@ def should_redact_value(name: str, value: str, *, quoted: bool = True, prose: bo
     if likelihood is SecretLikelihood.NO and is_key_id_name(name) and _PLAIN_IDS_PATTERN.fullmatch(value):
         return False
     if likelihood is not SecretLikelihood.SURE:
-        is_sentence = likelihood is SecretLikelihood.NO and " " in value.strip()
+        is_sentence = likelihood is SecretLikelihood.NO and " " in value.strip() and not is_key_id_name(name)
         if is_sentence or guards.is_uuid(value) or "://" in value[:40]:
             return False
         if has_password_word(name):

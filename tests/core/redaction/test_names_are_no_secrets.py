@@ -36,6 +36,7 @@ def test_a_name_is_shown(text):
         (f"AWS_SECRET_KEY_ID={RANDOM}", RANDOM),
         (f"API_KEY_ID=k7:{RANDOM}", RANDOM),
         (f"MAPS_KEY_ID=k7.{RANDOM}", RANDOM),
+        (f'API_KEY_ID="k7 {RANDOM}"', RANDOM),
         ("csc: x737x", "x737x"),
         ("CSC_KEY_PASSWORD=walrus", "walrus"),
         ("aws_access_key_id=short-id-1", "short-id-1"),
