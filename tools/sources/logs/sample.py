@@ -113,7 +113,7 @@ class StoreSample:
 
 def describe_unknown_levels(lines: Iterable[LogLine]) -> list[str]:
     """Return a note that names the levels which lines state and no search by level finds, if there are any."""
-    stated_levels = set()
+    stated_levels: set[str] = set()
     for line in lines:
         if not line.level:
             labels = [tag.replace(":", "=", 1) for tag in line.tags]
