@@ -1,7 +1,7 @@
 """Finds every word of a setting that may address something in the cluster, however it is spelled.
 
 A guard uses this, so it errs towards too many words. `addresses` finds the likely hosts for a diagnosis.
-The names follow Kubernetes' DNS specification (github.com/kubernetes/dns, docs/specification.md).
+The names follow Kubernetes' DNS specification (github.com/kubernetes/dns).
 """
 
 from __future__ import annotations

@@ -4,7 +4,8 @@ Threat: one marker stands for two values, so that a draft removes the wrong pers
 and compares its marker with that of a secret.
 
 Mechanism: a number is a digest of the value under the installation's key. A secret in typed text gets no number,
-except that the secrets of an attached file are counted. Card numbers are few enough to try them all, so their key is never stored.
+except that the secrets of an attached file are counted. Card numbers are few enough to try them all, so their key
+is never stored.
 
 Guarantee: two markers with the same twelve digits mean the same value, in every process. A shorter number was
 counted within one file, recording or earlier process, and matches nothing outside it.
