@@ -11,6 +11,8 @@ INSTALL := $(if $(UV),$(UV) pip install --python $(BIN)/python,$(PIP) install --
 # Editable without build isolation: the build back end is in the lock, so nothing unlocked is fetched.
 EDITABLE := $(PIP) install -q --no-compile --no-deps --no-build-isolation -e .
 PYTEST := OPENBLAS_NUM_THREADS=1 $(BIN)/pytest --dist loadgroup
+# CI leaves the recorded durations as they are, so both of its lanes divide the tests in the same way.
+RECORD := $(if $(filter true,$(CI)),,--record-durations)
 # A test that hangs prints its stacks and ends the run, instead of using up the time of CI.
 STOP_HANGS := -o faulthandler_timeout=600 -o faulthandler_exit_on_timeout=true --max-worker-restart=0
 # Packages are installed without bytecode and compiled at their first use. Many container images forbid keeping it, and
@@ -33,17 +35,18 @@ test-changed: $(VENV)/dev.done
 	@$(BIN)/python -m tests.support.changed_tests \
 	  $(or $(BASE),$(shell git rev-parse --abbrev-ref '@{upstream}' 2>/dev/null),HEAD) env $(PYTEST) $(STOP_HANGS)
 
-test: $(VENV)/dev.done embedder ## The quick tests: no root, no servers, nothing installed outside .venv and the cache
-	$(PYTEST) $(STOP_HANGS) -n $(or $(WORKERS),auto) -m 'not system and not prove'
+test: $(VENV)/dev.done embedder ## The quick tests, in about four minutes: no root, no servers, nothing installed outside .venv and the cache
+	$(PYTEST) $(STOP_HANGS) -n $(or $(WORKERS),auto) --lane quick $(RECORD)
 
 # Three workers, also on two cores: these tests often wait for a server or a child process.
-test-system: test-deps test-servers ## The tests with real servers, a browser and the sandbox; installs what they need
-	$(PYTEST) $(STOP_HANGS) -n $(or $(WORKERS),3) -m 'system and not prove'
+test-system: test-deps test-servers ## All other tests: slow ones, real servers, a browser, the sandbox; installs what they need
+	$(PYTEST) $(STOP_HANGS) -n $(or $(WORKERS),3) --lane system $(RECORD)
 
 test-random: $(VENV)/dev.done embedder ## The property tests with new inputs and twenty times the examples
 	$(PYTEST) -n $(or $(WORKERS),auto) --random-search $(or $(FACTOR),20)
 
-test-all: lint test test-system ## Everything that CI runs
+test-all: lint test-deps test-servers ## Everything that CI runs
+	$(PYTEST) $(STOP_HANGS) -n $(or $(WORKERS),3) $(RECORD)
 
 test-deps: $(VENV)/dev.done embedder test-packages test-programs ## Install what test-system needs: Debian packages (as root), conda-forge, npm
 	@bash tests/moto.sh $(BIN)/python

@@ -89,4 +89,4 @@ def test_the_check_ends_as_its_tests_do(checkout, monkeypatch, capfd, test_text,
     (checkout / "tests/agent/test_new.py").write_text(test_text)
     monkeypatch.chdir(checkout)
     assert main("HEAD", sys.executable, "-m", "pytest") == exit_code
-    assert ("Left to `make test`: 6 other test files." in capfd.readouterr().out) == (exit_code == 0)
+    assert ("Left to `make test-all`: 6 other test files;" in capfd.readouterr().out) == (exit_code == 0)

@@ -13,7 +13,7 @@ from dataclasses import dataclass, field
 from pathlib import Path
 
 MAX_IMPORTERS = 40
-"""More test files than these import a module that everything uses. They are left to `make test`."""
+"""More test files than these import a module that everything uses. They are left to `make test-all`."""
 _MANUAL_TESTS = Path("tests/repository/manual")
 _NO_TESTS_COLLECTED = 5
 
@@ -102,8 +102,7 @@ def main(base: str, *pytest_command: str) -> int:
     lines = [
         f"Since {base}: ran {len(selection.whole_files)} changed test files whole, and the quick tests of "
         f"{len(selection.quick_files)} more.",
-        f"Left to `make test`: {'; '.join(selection.omissions)}.",
-        "Left to `make test-system`: the system tests of every unchanged file.",
+        f"Left to `make test-all`: {'; '.join(selection.omissions)}; the system tests of every unchanged file.",
     ]
     print(*lines, sep="\n")  # noqa: T201
     return 0
