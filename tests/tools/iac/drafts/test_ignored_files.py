@@ -218,7 +218,10 @@ def test_a_worktree_with_submodules_has_the_changes_that_git_sees(calls, reposit
     assert "outer" in list_changed_paths(repository)
 
 
-def test_a_submodule_that_is_another_source_shows_only_what_is_on_the_disk(calls, repository, tmp_path):
+@pytest.mark.parametrize("has_origin", [True, False])
+def test_a_submodule_that_is_another_source_shows_only_what_is_on_the_disk(
+    calls, repository, tmp_path, has_origin
+):
     def review_work_tree(exclude=()):
         sources = [KnowledgeSource(repository, exclude=exclude), KnowledgeSource(payroll, readers=("pay",))]
         library = KnowledgeBase(sources, clean=Redactor().clean_text, rules="test")
@@ -227,7 +230,8 @@ def test_a_submodule_that_is_another_source_shows_only_what_is_on_the_disk(calls
     payroll = tmp_path / "payroll"
     address = "https://git.invalid/acme/payroll.git"
     commit_files(payroll, {"rates.md": "private\n", "guide.md": "# Guide\n"})
-    run_git(payroll, "remote", "add", "origin", address)
+    if has_origin:
+        run_git(payroll, "remote", "add", "origin", address)
     commit_files(repository, FILES)
     run_git(repository, "-c", "protocol.file.allow=always", "submodule", "-q", "add", payroll, "pay")
     run_git(repository, "config", "--file", ".gitmodules", "submodule.pay.url", address)
@@ -238,6 +242,7 @@ def test_a_submodule_that_is_another_source_shows_only_what_is_on_the_disk(calls
     commit_files(repository / "pay", {"guide.md": "# Edited\n"})
     exclusion = review_work_tree(exclude=("pay/",))
     assert "1 changed path" in exclusion.text
+    assert "What the change does" in exclusion.text
     for evidence in (deletion, review_work_tree(), exclusion):
         assert evidence.parse_data(ChangeReview).verdict == "incomplete"
         assert "private" not in f"{evidence.text} {evidence.data}"

@@ -3,10 +3,13 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from contextlib import suppress
 from functools import cached_property
 
+from interlock.core.errors import InterlockError
 from interlock.core.formats.git_address import GitAddress
 from interlock.index.git.forge_links import find_local_clone
+from interlock.index.git.repository import repository_of
 from interlock.tools.iac.drafts.editing.repository import DraftRepository
 from interlock.tools.knowledge.folders import KnowledgeSource
 from interlock.tools.knowledge.library import KnowledgeBase
@@ -24,6 +27,18 @@ class ConnectedRepositories:
         """Ignore the host, because a forge serves raw files and archives under other names."""
         path = f"/{GitAddress.from_text(url).repository}/".casefold()
         return any(f"/{name}/" in path for name in self.names)
+
+    def has_commit(self, commit: str) -> bool:
+        """Recognise a local clone by its history, because it can have another address or none."""
+        for source in self._library.configured_sources:
+            if source.git or source.remote:
+                continue
+            for folder in ("", *NamedSource("", source).list_nested_clones()):
+                with suppress(InterlockError):  # the clone lacks the commit
+                    if clone := repository_of(source.path / folder):
+                        clone.read("rev-parse", "--verify", f"{commit}^{{commit}}")
+                        return True
+        return False
 
     @cached_property
     def names(self) -> set[str]:

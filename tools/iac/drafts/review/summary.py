@@ -130,7 +130,8 @@ def _describe_missing_effect(preview: ChangePreview, *, is_unjudged: bool) -> st
     if not preview.is_valid:
         return f"After this change of {paths}, the code does not render or is not valid."
     if preview.gaps:
-        return f"What the change of {paths} does could not be previewed."
+        change = f"the change of {paths}" if paths else "the change"
+        return f"What {change} does could not be previewed."
     if any(effect.terraform and effect.terraform.actions for effect in preview.effects):
         return f"The change of {paths} alters no argument, but its plan is not empty."
     if is_unjudged:

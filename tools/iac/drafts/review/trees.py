@@ -111,7 +111,11 @@ def read_changed_trees(
                 continue
             # The history of another source is for its own readers. The pin that stays gives a gap.
             addresses = _collect_addresses(submodule, before, folder)
-            if after.has_content_of(old_tree) or not any(map(connected_repositories.has_address, addresses)):
+            has_connected_address = any(map(connected_repositories.has_address, addresses))
+            is_connected = has_connected_address or connected_repositories.has_commit(
+                before.map_pins()[folder]
+            )
+            if after.has_content_of(old_tree) or not is_connected:
                 before.replace_pin(folder, old_tree)
         require_small_tree(len(before.files), sum(map(len, before.files.values())))
     changed_count = len({path for path, _ in before.files.items() ^ after.files.items()})
