@@ -215,6 +215,7 @@ def test_the_column_after_a_secret_keeps_its_name(name):
         ("S3BucketName", "OAuth2Id"),
         ("db:user", "größe"),
         ("Smtp1Port25", "EC2IPv4Address"),
+        ("Route53HostedZoneId2Primary", "Ec2InstanceS3BucketV2Name"),
         ("", "NULL"),
     ],
 )

@@ -32,6 +32,7 @@ _SEPARATOR_LINE_PATTERN = re.compile(r"sep=(.)\r?\n")
 _NO_NAME_PATTERN = re.compile(r"[-+]?[\d., ]*")
 _AMOUNT_PATTERN = re.compile(r"\W*+\d[\d.,' ]*+\W*+")
 _DIGITS_PATTERN = re.compile(r"\d+")
+_WORD_PATTERN = re.compile(r"[A-Z][a-z]{3,}")
 _EMPTY_CELLS = frozenset({"", "NULL"})
 _SAMPLE_LINES = 20
 _MAX_FOOTER_ROWS = 10
@@ -182,6 +183,9 @@ def _heads_column_of_secrets(header: list[str], rows: Rows, redacted_rows: Rows)
 def _may_name_setting(cell: str) -> bool:
     """The names of further settings, such as `user` or `S3BucketName`, are hidden below a secret's name too."""
     if len(cell) < _MIN_KEY_CHARS or len(_DIGITS_PATTERN.findall(cell)) < 2:
+        return True
+    word_char_count = sum(map(len, _WORD_PATTERN.findall(cell)))
+    if 2 * word_char_count > len(cell):
         return True
     return not (is_random_looking(cell) or is_uuid(cell))
 
