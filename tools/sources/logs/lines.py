@@ -263,11 +263,11 @@ def _parse_structured_record(
     if is_envelope:
         parsed_line.text = parsed_line.message = parsed_line.message.rstrip("\r\n")
         # An unknown level stays, so that a search by level can name it.
-        keeps_level = not parsed_line.level and bool(fields.get("level"))
         parsed_line.fields = {
             name: value
             for name, value in fields.items()
-            if is_application_field(name) or (keeps_level and name == "level")
+            if is_application_field(name)
+            or (value and not parsed_line.level and name.lower() in LEVEL_FIELDS)
         }
     if (is_envelope or not parsed_line.has_explicit_level) and depth < _MAX_ENVELOPE_DEPTH:
         _merge_inner_line(

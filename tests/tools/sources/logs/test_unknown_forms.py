@@ -33,6 +33,8 @@ def test_a_line_that_begins_with_any_time_is_a_record(time):
         ('{"level": "FEHLER", "msg": "full"}', "FEHLER"),
         ('{"severity": 17}', "17"),
         ("lvl=OOPS msg=full", "OOPS"),
+        ('{"kubernetes": {"namespace_name": "a"}, "severity": "BLAD", "message": "full"}', "BLAD"),
+        ('{"kubernetes": {"namespace": "a"}, "log": {"level": "BLAD"}, "message": "full"}', "BLAD"),
         ("level=info msg=fine", ""),
         ("the level is high", ""),
         ("compression level=9 chosen", ""),
