@@ -50,6 +50,10 @@ class IgnoredPaths:
         # On macOS, Git composes the accents that the file system keeps apart.
         return self._is_folder_ignored(dirname(path)) or normalize("NFC", path) in self._paths
 
+    def require_answer(self) -> None:
+        """Raise NotServed now if Git cannot answer for the root. A walk would only warn, and list no file."""
+        self._is_folder_ignored("")
+
     def has_any_path(self, folders: Iterable[str]) -> bool:
         """Return whether anything is ignored in the repositories that hold these folders."""
         return any(map(self._is_folder_ignored, folders)) or bool(self._paths)

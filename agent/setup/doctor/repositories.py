@@ -12,7 +12,7 @@ from pathlib import Path
 from interlock.agent.health import Health, State
 from interlock.agent.setup.doctor.abilities import Ability
 from interlock.agent.setup.doctor.plans import PlanProbe
-from interlock.core.errors import InterlockError
+from interlock.core.errors import InterlockError, NotServed
 from interlock.core.formats.mappings import group_items
 from interlock.core.process import sandbox_problem
 from interlock.core.text.wording import join_first_names
@@ -44,7 +44,13 @@ def check_repositories(library: KnowledgeBase, plan_probe: PlanProbe) -> Iterato
             if source.git or (source.path / ".git").exists():
                 yield _summarize_abilities(named.name, [_probe_history(source.path)])
             continue
-        for tree in iter_source_trees(library, named):
+        try:
+            trees = list(iter_source_trees(library, named))
+        except NotServed as error:
+            summary = f"values, history and previews fail ({error.message})"
+            yield _summarize_abilities(named.name, [Ability(summary, is_problem=True, remedy=error.hint)])
+            continue
+        for tree in trees:
             folder = source.path / tree.name.removeprefix(named.name).lstrip("/")
             if tree.source_paths or not named.list_nested_clones():
                 abilities = [

@@ -61,9 +61,11 @@ def iter_trees(library: KnowledgeBase) -> Iterator[Tree]:
 
 
 def iter_source_trees(library: KnowledgeBase, named: NamedSource) -> Iterator[Tree]:
+    """Yield the repositories of a source. Raises NotServed if Git cannot list its files."""
     files = library.read_redacted_files(named.source)
     earlier_trees = _LATEST_TREES.setdefault(library.open_file_cache(named.source), {})
     ignored_paths = IgnoredPaths(named.source.path)
+    ignored_paths.require_answer()
     input_texts = _read_ignored_inputs(library, named, ignored_paths, files.texts)
     all_texts = {**files.texts, **input_texts}
     real_paths = map_linked_paths(ignored_paths.root, sorted(all_texts), ignored_paths.has_path)

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 import os
+import shutil
 import subprocess
 import sys
 from collections.abc import Callable
@@ -74,11 +75,22 @@ def test_a_shallow_clone_is_not_said_to_have_its_history(check_repository: Docto
 def test_without_the_programs_nothing_is_said_to_work(
     check_repository: Doctor, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
+    (tmp_path / "git").symlink_to(shutil.which("git"))
     monkeypatch.setenv("PATH", str(tmp_path))
     finding = check_repository(workspaces=WORKSPACES)
     assert finding["state"] == "warn"
-    for ability in ("values fail", "history fails", "previews fail", "plans fail"):
+    for ability in ("values fail", "previews fail", "plans fail"):
         assert ability in finding["detail"]
+
+
+def test_without_git_a_clone_is_not_said_to_be_empty(check_repository, interlock, tmp_path, monkeypatch):
+    monkeypatch.setenv("PATH", str(tmp_path))
+    finding = check_repository()
+    assert finding["state"] == "warn"
+    assert "values, history and previews fail (Git cannot say" in finding["detail"]
+    lookup = interlock("values", "size", "--config", "settings.yaml")
+    assert lookup.code != 0
+    assert "Git cannot say which files it ignores" in lookup.err
 
 
 @pytest.mark.parametrize(
