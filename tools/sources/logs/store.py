@@ -34,7 +34,7 @@ from interlock.tools.sources.logs.fields import (
     select_label_fields,
 )
 from interlock.tools.sources.logs.json_search import matches_json_field
-from interlock.tools.sources.logs.levels import LEVEL_FIELDS, normalise_level_name
+from interlock.tools.sources.logs.levels import LEVEL_FIELDS, normalise_level_name, parse_level_field
 from interlock.tools.sources.logs.line_queue import LineQueue
 from interlock.tools.sources.logs.lines import parse_log_line
 from interlock.tools.sources.logs.match import MaySee, can_show_line, match_line_against_query
@@ -345,9 +345,9 @@ def drop_irrelevant_fields(line: LogLine, query: LogQuery) -> LogLine:
     """
 
     def is_relevant_field(name: str) -> bool:
-        if name.lower() in LEVEL_FIELDS and not line.level:  # an unknown level
-            return True
         value = line.fields[name]
+        if name.lower() in LEVEL_FIELDS and not line.level and not parse_level_field(name, str(value)):
+            return True  # an unknown level
         if name in REASON_FIELDS:
             return str(value) not in line.message
         if query.line_filter and isinstance(value, str):
