@@ -44,7 +44,7 @@ def open_state(settings: Settings) -> Iterator[tuple[Settings, Path]]:
 
     If the running command only looks and no database exists yet, they lead to a temporary one.
     """
-    if _get_command_name() in LOOKING_COMMANDS and _would_create_database(settings):
+    if _only_looks(settings) and _would_create_database(settings):
         with TemporaryDirectory(prefix="interlock-state-") as temporary_dir:
             yield settings.replace_raw_value(("store", "url"), None), Path(temporary_dir)
     else:
@@ -60,6 +60,14 @@ def find_database_file(settings: Settings) -> Path | None:
     if url.get_backend_name() != "sqlite" or not url.database or url.database == ":memory:":
         return None
     return Path(url.database).absolute()
+
+
+def _only_looks(settings: Settings) -> bool:
+    """The doctor calls each model of the settings, and such a call must stay in the audit log."""
+    command_name = _get_command_name()
+    if command_name == "doctor" and settings.get_raw_value("agent"):
+        return False
+    return command_name in LOOKING_COMMANDS
 
 
 def _get_command_name() -> str:

@@ -421,4 +421,4 @@
     - A policy bundle that lists tools must permit `proposals`, or Slack shows no details of a change.
     - Without a language model, `verdict.state` is `unknown` where the diagnosis has a caveat. An empty search by level is incomplete if it met unknown levels, so `interlock logs` then exits with 6.
     - Counts of log lines can rise, because lines without a message or a known time now count. Attach a file again to tell its secrets apart in SQL.
-    - "`interlock doctor` and commands that only list no longer create a database. `interlock store migrate` does."
+    - "Commands that only list, and `interlock doctor` without a model, no longer create a database. `interlock store migrate` does."
