@@ -42,7 +42,7 @@ _DECLARATION_PATTERN = (
 """Most documents have none of these, and need no closer look."""
 _ENV_KEY_PATTERN = re.compile(r"[ \t]*+(?:#++ ?)?(?:[A-Za-z_][\w.-]{0,100}+=(?!=))?")
 _SETTING_PATTERN = re.compile(r"""[\s#"'-]*+(?:export )?([\w.-]++)["']?\s*+(?:=(?!=|$)|:\s)\s*+(.*)""")
-_LAST_NAME_PATTERN = re.compile(r"""([\w.-]++)["']?\s*+[:=][\s"']*+\Z""")
+_LAST_NAME_PATTERN = re.compile(r"""(?<![\w.-])([\w.-]++)["']?\s*+[:=][\s"']*+\Z""")
 _PLAIN_NAME_PATTERN = re.compile(r"(?!(?:[A-Za-z]*+\d++){3}[A-Za-z\d]*+\Z)(?:[a-z\d._-]++|[A-Z\d._-]++)")
 """A name has one letter case. A single word with digits in three places is no name."""
 _JSON_START_PATTERN = re.compile(r'[\s\[]*+\{\s*+"')
