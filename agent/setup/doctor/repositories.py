@@ -48,7 +48,8 @@ def check_repositories(library: KnowledgeBase, plan_probe: PlanProbe) -> Iterato
             trees = list(iter_source_trees(library, named))
         except NotServed as error:
             summary = f"values, history and previews fail ({error.message})"
-            yield _summarize_abilities(named.name, [Ability(summary, is_problem=True, remedy=error.hint)])
+            failure = Ability(summary, is_problem=True, remedy=error.hint or "")
+            yield _summarize_abilities(named.name, [failure])
             continue
         for tree in trees:
             folder = source.path / tree.name.removeprefix(named.name).lstrip("/")
