@@ -10,8 +10,8 @@ from datetime import datetime
 from interlock.core.text.linear_regex import LineBlocks, compile_linear
 from interlock.tools.analysis.diagnose.log_lines import WorkloadLogLine
 
-_PROBE_PARENT = r"(?:^|[^\w/-]|//)[\w-]*|/(?:[a-z_-]*|v\d+)"
-"""A host, a word or a version. A probe's path is fixed, so it holds no id as `/orders/7/status` does."""
+_PROBE_PARENT = r"(?:^|[^\w/-]|//)[\w-]*|/(?:[a-z_-]*|v\d+|[a-z]+\d[a-z]*\d?)"
+"""A host, a version, or a word such as `k8s`. An id, as in `/orders/7/status`, shows that it is no probe."""
 PROBE_REQUEST_PATTERN = compile_linear(
     rf"kube-probe|(?:{_PROBE_PARENT})/(?:healthz?|readyz?|livez?|metrics|ping|status)\b|prometheus",
     ignore_case=True,
