@@ -96,6 +96,7 @@ def test_an_outgoing_call_neither_hides_nor_feigns_failing_requests(texts, has_f
         ("/api/v1/status", False),
         ("/-/ready", False),
         ("/k8s/ready", False),
+        ("/i18n/ping", False),
         ("/oauth2/ping", False),
         ("/v1beta1/healthz", False),
         ("/actuator/health", False),

@@ -10,7 +10,7 @@ from datetime import datetime
 from interlock.core.text.linear_regex import LineBlocks, compile_linear
 from interlock.tools.analysis.diagnose.log_lines import WorkloadLogLine
 
-_PROBE_PARENT = r"(?:^|[^\w/-]|//)[\w-]*|/(?:[a-z_-]*|v\d+|[a-z]+\d[a-z]*\d?)"
+_PROBE_PARENT = r"(?:^|[^\w/-]|//)[\w-]*|/(?:[a-z_-]*|[a-z]+\d{1,2}[a-z]*\d?)"
 """A host, a version, or a word such as `k8s`. An id, as in `/orders/7/status`, shows that it is no probe."""
 PROBE_REQUEST_PATTERN = compile_linear(
     rf"kube-probe|(?:{_PROBE_PARENT})/(?:healthz?|readyz?|livez?|metrics|ping|status)\b|prometheus",
