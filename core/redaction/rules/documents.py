@@ -10,7 +10,13 @@ from itertools import accumulate, chain
 
 from interlock.core.redaction.control import strip_control_characters
 from interlock.core.redaction.engine import ByteMatch, compile_re2_pattern
-from interlock.core.redaction.guards import is_common_word, is_password_looking, is_prose, is_random_looking
+from interlock.core.redaction.guards import (
+    is_common_word,
+    is_password_looking,
+    is_prose,
+    is_random_looking,
+    is_uuid,
+)
 from interlock.core.redaction.model import RANK_CONTEXT, SecretMatch
 from interlock.core.redaction.names import (
     SECRET_NAME_STEMS,
@@ -311,10 +317,10 @@ def _iter_secret_words(name: str, text: bytes, offset: int) -> Iterator[SecretMa
         value = bare_word.decode(errors="replace")
         if _names_secret_store(name, value):
             continue
-        is_typed_password = (
-            is_password_name(name) and word[0] == text.strip() and any(map(str.isdigit, value))
-        )
-        if should_redact_value(name, value, quoted=is_typed_password, prose=not is_typed_password):
+        is_typed_password = is_password_name(name) and any(map(str.isdigit, value))
+        # A sentence may mention any id, but a cell that holds nothing else gives the name its value.
+        is_setting = word[0] == text.strip() and (is_typed_password or is_uuid(value))
+        if should_redact_value(name, value, quoted=is_setting, prose=not is_setting):
             start = offset + word.start() + word[0].index(bare_word)
             yield SecretMatch(start, start + len(bare_word), infer_secret_kind(name), RANK_CONTEXT)
 

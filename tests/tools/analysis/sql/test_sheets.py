@@ -206,6 +206,21 @@ def test_the_column_after_a_secret_keeps_its_name(name):
     assert "Zk3v" not in str(rows)
 
 
+@pytest.mark.parametrize("header", ["api_key", "client_secret"])
+@pytest.mark.parametrize(
+    "keys",
+    [
+        ["3f2b8c1e-9a4d-4e7b-8c21-5d6e7f8a9b0c"],
+        ["k8Fz2Qp1", "m3Xc9Lr7", "7Tq4Wb5e"],
+        ["sk_live_4eC39H", "sk_live_9aB21x", "sk_live_Zq7Lm2"],
+    ],
+)
+def test_uuids_and_short_keys_are_hidden_below_a_visible_header(header, keys):
+    types, rows, _ = read_sheet(f"{header},requests\n" + "".join(f"{key},10\n" for key in keys))
+    assert list(types) == [header, "requests"]
+    assert not any(key in str(rows) for key in keys)
+
+
 @pytest.mark.parametrize("first_row", ["password,Hunter2abc9", "api_key,quiltedharbour"])
 @pytest.mark.parametrize(
     "names",
@@ -217,9 +232,11 @@ def test_the_column_after_a_secret_keeps_its_name(name):
         ("Smtp1Port25", "EC2IPv4Address"),
         ("Route53HostedZoneId2Primary", "Ec2InstanceS3BucketV2Name"),
         ("", "NULL"),
+        ("db1_host", "db2_host", "db3_host"),
+        ("database", "username", "s3bucket"),
     ],
 )
 def test_a_list_of_settings_shows_no_secret_as_a_column_name(first_row, names):
-    types, _, notes = read_sheet(f"{first_row}\n{names[0]},bob\n{names[1]},5432\n")
+    types, _, notes = read_sheet(f"{first_row}\n" + "".join(f"{name},5432\n" for name in names))
     assert list(types)[1].startswith("<secret:")
     assert any("#2" in note for note in notes)

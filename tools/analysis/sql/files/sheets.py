@@ -37,6 +37,8 @@ _EMPTY_CELLS = frozenset({"", "NULL"})
 _SAMPLE_LINES = 20
 _MAX_FOOTER_ROWS = 10
 _MIN_KEY_CHARS = 20
+_MIN_KEY_COUNT = 3
+_MIN_DIFFERING_PLACES = 6
 _MAX_QUOTED_CHARS = 200
 
 
@@ -170,14 +172,25 @@ def _heads_column_of_secrets(header: list[str], rows: Rows, redacted_rows: Rows)
             continue
         cells = [row[column] for row in rows]
         redacted_cells = [row[column] for row in redacted_rows]
-        secret_count = sum(
-            cell != redacted_cell and not _may_name_setting(cell)
-            for cell, redacted_cell in zip(cells, redacted_cells, strict=True)
-        )
+        hidden_cells = [
+            cell for cell, redacted_cell in zip(cells, redacted_cells, strict=True) if cell != redacted_cell
+        ]
+        secret_count = len(hidden_cells)
+        if not _are_keys_of_one_kind(set(hidden_cells)):
+            secret_count -= sum(map(_may_name_setting, hidden_cells))
         filled_count = sum(cell.strip() not in _EMPTY_CELLS for cell in cells)
         if 2 * secret_count > filled_count:
             return True
     return False
+
+
+def _are_keys_of_one_kind(cells: set[str]) -> bool:
+    """Generated keys have one length and differ in many places, unlike `db1_host` and `db2_host`."""
+    if len(cells) < _MIN_KEY_COUNT or len(set(map(len, cells))) > 1:
+        return False
+    differing_places = [set(chars) for chars in zip(*cells, strict=True) if len(set(chars)) > 1]
+    random_places = [chars for chars in differing_places if any(map(str.isdigit, chars))]
+    return len(differing_places) >= _MIN_DIFFERING_PLACES and 2 * len(random_places) >= len(differing_places)
 
 
 def _may_name_setting(cell: str) -> bool:
