@@ -66,6 +66,8 @@ class WorkloadLogLine:
     """Whether `at` is the line's own time and not the time of the previous line."""
     store: str = ""
     """The name of the log store that the line came from, unless that store is file-based."""
+    probe_paths: frozenset[str] = frozenset()
+    """The paths whose reads are probes or metric scrapes, by the declarations of the line's pod."""
 
     @cached_property
     def bad(self) -> bool:
@@ -155,7 +157,14 @@ def parse_first_timestamp(text: str) -> datetime | None:
 
 @take_processor_turn()
 def parse_pod_log(
-    log_text: str, *, workload: ObjectRef | None, namespace: str, pod: str, container: str, previous: bool
+    log_text: str,
+    *,
+    workload: ObjectRef | None,
+    namespace: str,
+    pod: str,
+    container: str,
+    previous: bool,
+    probe_paths: frozenset[str] = frozenset(),
 ) -> list[WorkloadLogLine]:
     """Parse a container's log into timestamped lines, without colour codes and stack frames.
 
@@ -181,6 +190,7 @@ def parse_pod_log(
                     container=container,
                     previous=previous,
                     dated=line_time is not None,
+                    probe_paths=probe_paths,
                 )
             )
     return _precompute_line_severities(

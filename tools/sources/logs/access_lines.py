@@ -6,6 +6,7 @@ logs of AWS load balancers, and the usual field names of logfmt and JSON.
 
 from __future__ import annotations
 
+from collections.abc import Collection
 from dataclasses import dataclass
 
 from interlock.core.text.linear_regex import compile_linear
@@ -35,6 +36,7 @@ _ANY_STATUS_FIELD_PATTERN = compile_linear(
 )
 _METHOD_FIELD_PATTERN = compile_linear(rf"[mM]ethod[\"']?[=:]\s?\"?{_METHOD_REGEX}")
 _PATH_FIELD_PATTERN = compile_linear(rf"(?:[pP]ath|uri|url|route)[\"']?[=:]\s?\"?{_PATH_REGEX}")
+_REQUEST_LINE_PATTERN = compile_linear(rf"\b{_METHOD_REGEX} +\"?{_PATH_REGEX}")
 _HAPROXY_FAILURE_REASONS = {
     "sH": "HAProxy's timeout server ran out after {} ms",
     "sC": "HAProxy's timeout connect ran out after {} ms",
@@ -88,3 +90,18 @@ def find_http_status(text: str) -> str:
         return match["status"]
     request = parse_access_log_line(text) if "/" in text else None
     return request.status if request else ""
+
+
+def find_request_path(text: str, methods: Collection[str] = ()) -> str:
+    """Return the path that a line reports, also without a status, or ''. A method in the line must be among `methods`."""
+    if request := parse_access_log_line(text):
+        method = request.method
+        path = request.path
+    elif match := _PATH_FIELD_PATTERN.search(text) or _REQUEST_LINE_PATTERN.search(text):
+        method_match = HTTP_METHOD_PATTERN.search(text)
+        method = method_match["method"] if method_match else ""
+        path = match["path"]
+    else:
+        return ""
+    is_other_method = bool(method and methods) and method not in methods
+    return "" if is_other_method else path

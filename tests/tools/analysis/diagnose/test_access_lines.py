@@ -68,7 +68,7 @@ def test_requests_that_all_fail_are_found_in_every_format(template, status, has_
         template.format(method="GET", path="/readyz", status=200),
         template.format(method="PUT", path="/cart", status=status),
     ]
-    lines = [SimpleNamespace(at=now, text=text, warns=False) for text in texts * 10]
+    lines = [SimpleNamespace(at=now, text=text, warns=False, probe_paths=()) for text in texts * 10]
     failed_requests = find_failed_requests(ObjectRef("Deployment", NS, "api"), lines, start=now)
     assert (failed_requests is not None) is has_failed
 
@@ -84,29 +84,6 @@ def test_requests_that_all_fail_are_found_in_every_format(template, status, has_
 )
 def test_an_outgoing_call_neither_hides_nor_feigns_failing_requests(texts, has_failed):
     now = datetime(2026, 5, 6, tzinfo=UTC)
-    lines = [SimpleNamespace(at=now, text=text, warns=False) for text in texts * 10]
-    failed_requests = find_failed_requests(ObjectRef("Deployment", NS, "api"), lines, start=now)
-    assert (failed_requests is not None) is has_failed
-
-
-@pytest.mark.parametrize(
-    ("path", "has_failed"),
-    [
-        ("/status", False),
-        ("/api/v1/status", False),
-        ("/-/ready", False),
-        ("/k8s/ready", False),
-        ("/i18n/ping", False),
-        ("/oauth2/ping", False),
-        ("/v1beta1/healthz", False),
-        ("/actuator/health", False),
-        ("/orders/7/status", True),
-        ("/v2/payments/pay_3f9a/status", True),
-    ],
-)
-def test_a_path_with_an_id_is_no_probe(path, has_failed):
-    now = datetime(2026, 5, 6, tzinfo=UTC)
-    text = FORMATS["gin"].format(method="GET", path=path, status=403)
-    lines = [SimpleNamespace(at=now, text=text, warns=False)] * 10
+    lines = [SimpleNamespace(at=now, text=text, warns=False, probe_paths=()) for text in texts * 10]
     failed_requests = find_failed_requests(ObjectRef("Deployment", NS, "api"), lines, start=now)
     assert (failed_requests is not None) is has_failed

@@ -28,7 +28,7 @@ from interlock.tools.analysis.diagnose.findings.usual_errors import is_stray_not
 from interlock.tools.analysis.diagnose.findings.workload_state import is_recent
 from interlock.tools.analysis.diagnose.inputs.container_logs import read_container_log
 from interlock.tools.analysis.diagnose.inputs.context import DiagnosisContext
-from interlock.tools.analysis.diagnose.inputs.log_activity import PROBE_REQUEST_PATTERN
+from interlock.tools.analysis.diagnose.inputs.probe_requests import drop_probes
 from interlock.tools.analysis.diagnose.log_lines import WorkloadLogLine
 from interlock.tools.analysis.diagnose.model import Finding, Statement
 from interlock.tools.analysis.diagnose.problem import RemedyKind, Symptom
@@ -135,17 +135,15 @@ def _count_logged_responses(context: DiagnosisContext, workload: ObjectRef) -> _
         for index, match in LineBlocks([line.text for line in recent_lines]).iter_matching_lines(
             _STATUS_CODE_PATTERN
         )
-        if not PROBE_REQUEST_PATTERN.search(recent_lines[index].text)
-        and not is_stray_not_found_request(recent_lines[index].text)
+        if not is_stray_not_found_request(recent_lines[index].text)
     ]
-    return _ResponseStats(
-        len(responses),
-        [
-            (line, status_code)
-            for line, status_code in responses
-            if status_code == "404" or status_code[0] == "5"
-        ],
-    )
+    user_responses = drop_probes(responses, _is_canary_failure)
+    failures = [(line, status) for line, status in user_responses if _is_canary_failure(status)]
+    return _ResponseStats(len(user_responses), failures)
+
+
+def _is_canary_failure(status: str) -> bool:
+    return status == "404" or status.startswith("5")
 
 
 def _build_failing_canary_finding(

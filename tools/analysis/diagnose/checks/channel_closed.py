@@ -23,8 +23,8 @@ from interlock.tools.analysis.diagnose.findings.log_findings import (
 from interlock.tools.analysis.diagnose.findings.phrases import quote_excerpt
 from interlock.tools.analysis.diagnose.findings.workload_state import RECENT_WINDOW, is_recent
 from interlock.tools.analysis.diagnose.inputs.context import DiagnosisContext
-from interlock.tools.analysis.diagnose.inputs.log_activity import PROBE_REQUEST_PATTERN
 from interlock.tools.analysis.diagnose.inputs.log_line_group import LogLineGroup
+from interlock.tools.analysis.diagnose.inputs.probe_requests import may_be_probe
 from interlock.tools.analysis.diagnose.model import Finding
 from interlock.tools.analysis.diagnose.problem import RemedyKind, Symptom
 
@@ -62,7 +62,7 @@ def _is_idle_since_channel_closed(context: DiagnosisContext, group: LogLineGroup
         log_line.at
         and log_line.at > closing_line.at
         and not log_line.bad
-        and not PROBE_REQUEST_PATTERN.search(log_line.text)
+        and not may_be_probe(log_line.text, log_line.probe_paths)
         for log_line in container_lines
     )
 

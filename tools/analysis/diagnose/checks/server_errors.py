@@ -27,8 +27,8 @@ from interlock.tools.analysis.diagnose.findings.phrases import quote_excerpt
 from interlock.tools.analysis.diagnose.findings.timeline_entries import build_first_log_timeline_entry
 from interlock.tools.analysis.diagnose.findings.workload_state import RECENT_WINDOW, is_recent
 from interlock.tools.analysis.diagnose.inputs.context import DiagnosisContext
-from interlock.tools.analysis.diagnose.inputs.log_activity import PROBE_REQUEST_PATTERN
 from interlock.tools.analysis.diagnose.inputs.log_line_group import LogLineGroup
+from interlock.tools.analysis.diagnose.inputs.probe_requests import may_be_probe
 from interlock.tools.analysis.diagnose.inputs.routes import is_ingress_controller, parse_upstream_name
 from interlock.tools.analysis.diagnose.inputs.server_failures import STATUS_PATTERN, ServerFailures
 from interlock.tools.analysis.diagnose.log_lines import WorkloadLogLine
@@ -100,7 +100,7 @@ def _iter_recent_requests(context: DiagnosisContext) -> Iterator[tuple[ObjectRef
 
 def _is_failed_warm_up_probe(context: DiagnosisContext, line: WorkloadLogLine, request: Request) -> bool:
     """Return whether a pod that is ready now refused a probe before it became ready."""
-    if not (request.status.startswith("5") and PROBE_REQUEST_PATTERN.search(line.text)):
+    if not (request.status.startswith("5") and may_be_probe(line.text, line.probe_paths)):
         return False
     pod = context.pod_by_ref.get(ObjectRef("Pod", line.namespace, line.pod))
     ready_at = pod.get_condition("Ready").get_time("lastTransitionTime") if pod and pod.ready else None

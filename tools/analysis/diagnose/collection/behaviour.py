@@ -42,7 +42,7 @@ from interlock.tools.analysis.diagnose.inputs.behaviour_summary import (
     StoppedWork,
 )
 from interlock.tools.analysis.diagnose.inputs.context import DiagnosisContext
-from interlock.tools.analysis.diagnose.inputs.log_activity import PROBE_REQUEST_PATTERN
+from interlock.tools.analysis.diagnose.inputs.probe_requests import may_be_probe
 from interlock.tools.analysis.diagnose.inputs.server_failures import (
     FailedRequests,
     ServerFailures,
@@ -114,7 +114,9 @@ def compare_behaviour(diagnosis_context: DiagnosisContext, context: Context) -> 
         replicas=diagnosis_context.replica_coverage,
         shortened_count=len(budget.shortened_workloads) or None,
     )
-    stopped_work = next(_iter_stopped_work(streams, changes), None) if diagnosis_context.targets else None
+    stopped_work = None
+    if diagnosis_context.targets:
+        stopped_work = next(_iter_stopped_work(diagnosis_context, streams, changes), None)
     behaviour = Behaviour(_rank_changes(changes), coverage, stopped_work=stopped_work)
     # A harm with its onset says more, and one fault shows in every caller's log.
     harmed_namespaces = {harm.workload.namespace for harm in behaviour.harms}
@@ -126,7 +128,9 @@ def compare_behaviour(diagnosis_context: DiagnosisContext, context: Context) -> 
     )
 
 
-def _iter_stopped_work(streams: Sequence[Stream], changes: Sequence[Difference]) -> Iterator[StoppedWork]:
+def _iter_stopped_work(
+    context: DiagnosisContext, streams: Sequence[Stream], changes: Sequence[Difference]
+) -> Iterator[StoppedWork]:
     """Yield an entry for each log whose requests or main kinds of line have all stopped."""
     for stream in streams:
         own_changes = [change for change in changes if change.workload == stream.workload]
@@ -135,10 +139,13 @@ def _iter_stopped_work(streams: Sequence[Stream], changes: Sequence[Difference])
         }
         if not stop_times:
             continue
+        probe_paths = {
+            path for pod in context.list_workload_pods(stream.workload) for path in pod.probe_paths
+        }
         work_samples = [
             sample
             for sample in stream.regular_samples
-            if not sample.is_problem and not PROBE_REQUEST_PATTERN.search(sample.record.text)
+            if not sample.is_problem and not may_be_probe(sample.record.text, probe_paths)
         ]
         stopped_samples = [sample for sample in work_samples if sample.topic in stop_times]
         if not stopped_samples:

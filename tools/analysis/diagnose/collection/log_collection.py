@@ -298,6 +298,7 @@ def _convert_to_workload_log_line(context: DiagnosisContext, line: LogLine) -> W
     return WorkloadLogLine(
         line.at, message, workload, pod.raw.name if pod else "", pod.raw.namespace if pod else namespace,
         line.level.lower(), "store", service=line.service, where=line.host, minutes=minutes,
+        probe_paths=pod.probe_paths if pod else frozenset(),
     )  # fmt: skip
 
 
@@ -326,6 +327,7 @@ def _convert_stream_log_line(
         where=line.host,
         minutes=int(context.window.total_seconds() // 60),
         store=line.source,
+        probe_paths=pod.probe_paths if pod else frozenset(),
     )
 
 

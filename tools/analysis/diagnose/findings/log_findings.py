@@ -33,9 +33,9 @@ from interlock.tools.analysis.diagnose.findings.workload_state import (
 )
 from interlock.tools.analysis.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.analysis.diagnose.inputs.hosts import resolve_host_to_peer
-from interlock.tools.analysis.diagnose.inputs.log_activity import PROBE_REQUEST_PATTERN
 from interlock.tools.analysis.diagnose.inputs.log_history import PERSISTENT_ERROR_PATTERN
 from interlock.tools.analysis.diagnose.inputs.log_line_group import LogLineGroup
+from interlock.tools.analysis.diagnose.inputs.probe_requests import may_be_probe
 from interlock.tools.analysis.diagnose.inputs.views import Pod
 from interlock.tools.analysis.diagnose.log_lines import WorkloadLogLine
 from interlock.tools.analysis.diagnose.model import Category, Finding, State, Statement
@@ -209,7 +209,7 @@ def _has_low_error_rate(context: DiagnosisContext, group: LogLineGroup) -> bool:
     error_count = sum(is_recent(context, line.at, RECENT_WINDOW) for line in group.lines)
     success_count = sum(
         (line.is_informational or bool(_SUCCESS_STATUS_PATTERN.search(line.text)))
-        and not PROBE_REQUEST_PATTERN.search(line.text)
+        and not may_be_probe(line.text, line.probe_paths)
         for line in context.lines_by_workload.get(group.workload, ())
         if not line.warns and is_recent(context, line.at, RECENT_WINDOW)
     )

@@ -97,6 +97,8 @@ def parse_container_log(
     log_text: str, pod: Pod, container: Container, *, is_cut: bool = False, previous: bool = False
 ) -> ContainerLog:
     """Parse the response to a log request."""
+    # A log that names the kubelet shows which reads of a probe's path, such as `/`, came from users.
+    probe_paths = pod.scrape_paths if "kube-probe" in log_text else pod.probe_paths
     lines = parse_pod_log(
         log_text,
         workload=pod.workload,
@@ -104,6 +106,7 @@ def parse_container_log(
         pod=pod.ref.name,
         container=container.name,
         previous=previous,
+        probe_paths=probe_paths,
     )
     return ContainerLog(container.name, pod.ref, tuple(lines), is_cut=is_cut)
 

@@ -16,8 +16,8 @@ from functools import cache
 
 from interlock.core.clusters.objects import ObjectRef
 from interlock.core.text.linear_regex import LineBlocks, compile_linear
-from interlock.tools.analysis.diagnose.inputs.log_activity import PROBE_REQUEST_PATTERN
 from interlock.tools.analysis.diagnose.inputs.log_line_group import LogLineGroup
+from interlock.tools.analysis.diagnose.inputs.probe_requests import Response, drop_probes
 from interlock.tools.analysis.diagnose.log_lines import WorkloadLogLine
 from interlock.tools.sources.logs.access_lines import HTTP_METHOD_PATTERN, parse_access_log_line
 
@@ -49,8 +49,6 @@ _MAX_MISSING_FAILURES = 5
 _MIN_FAILED_REQUESTS = 10
 """An idle workload may get a few requests from a scanner, and refuse them all."""
 
-_Response = tuple[WorkloadLogLine, str]
-
 
 @dataclass(frozen=True)
 class ServerFailures:
@@ -73,7 +71,7 @@ class FailedRequests:
     def describe(self) -> str:
         """Return the failures as a sentence."""
         requests = f"the last {self.request_count} requests that {self.workload.name} logged"
-        return f"None of {requests} succeeded; the most frequent status is {self.usual_status}."
+        return f"Health checks apart, none of {requests} succeeded; the most frequent status is {self.usual_status}."
 
 
 def find_server_failures(
@@ -84,7 +82,7 @@ def find_server_failures(
     `lines` are in time order, and were not selected by their content. Probes and metric scrapes do not count.
     """
     responses = _list_responses(lines, _is_server_fault)
-    responses_by_pod: dict[str, list[_Response]] = defaultdict(list)
+    responses_by_pod: dict[str, list[Response]] = defaultdict(list)
     for line, status in responses:
         responses_by_pod[line.pod].append((line, status))
     recent_lines = [line for line in lines if line.at and line.at >= start]
@@ -141,7 +139,7 @@ def _is_failure(status: str) -> bool:
     return status >= "400" if status.isdigit() else status.lower() != "ok"
 
 
-def _list_responses(lines: Sequence[WorkloadLogLine], is_failure: Callable[[str], bool]) -> list[_Response]:
+def _list_responses(lines: Sequence[WorkloadLogLine], is_failure: Callable[[str], bool]) -> list[Response]:
     """Return the responses that the workload gave, or none if no line can be a failure."""
     blocks = LineBlocks([line.text for line in lines])
     status_by_index = {
@@ -155,12 +153,12 @@ def _list_responses(lines: Sequence[WorkloadLogLine], is_failure: Callable[[str]
             status_by_index[index] = request.status
     if not any(map(is_failure, status_by_index.values())):
         return []
-    return [
+    responses = [
         (lines[index], status)
         for index, status in sorted(status_by_index.items())
-        if not PROBE_REQUEST_PATTERN.search(lines[index].text)
-        and not _GRPC_CLIENT_PATTERN.search(lines[index].text)
+        if not _GRPC_CLIENT_PATTERN.search(lines[index].text)
     ]
+    return drop_probes(responses, _is_failure)
 
 
 def _is_server_fault(status: str) -> bool:
@@ -179,11 +177,11 @@ def _is_own_response(text: str, *, is_bare_code: bool) -> bool:
     return "://" not in text and (has_method or bool(_REQUEST_WORD_PATTERN.search(text)))
 
 
-def _select_failures(responses: Sequence[_Response]) -> list[_Response]:
+def _select_failures(responses: Sequence[Response]) -> list[Response]:
     return [(line, status) for line, status in responses if _is_server_fault(status)]
 
 
-def _has_lasting_failures(responses: Sequence[_Response], line_count: int, min_share: float) -> bool:
+def _has_lasting_failures(responses: Sequence[Response], line_count: int, min_share: float) -> bool:
     failed_lines = [line for line, _ in _select_failures(responses)]
     # A program may state a status only when it warns. Then any other line may stand for a success.
     attempt_count = line_count if all(line.warns for line, _ in responses) else len(responses)

@@ -123,6 +123,22 @@ class Pod:
         return map_container_ports(container.spec for container in self.containers)
 
     @cached_property
+    def scrape_paths(self) -> frozenset[str]:
+        """The path from which Prometheus reads metrics."""
+        return frozenset({self.raw.annotations.get("prometheus.io/path", "/metrics")})
+
+    @cached_property
+    def probe_paths(self) -> frozenset[str]:
+        """The paths that the kubelet's probes and Prometheus read, without their queries."""
+        http_probes = [
+            container.spec.get_child(probe_name, "httpGet")
+            for container in self.containers
+            for probe_name in ("startupProbe", "readinessProbe", "livenessProbe")
+        ]
+        paths = [probe.get_text("path").partition("?")[0] for probe in http_probes if probe]
+        return self.scrape_paths | {"/" + path.removeprefix("/") for path in paths}
+
+    @cached_property
     def ref(self) -> ObjectRef:
         """The reference to this pod."""
         return ObjectRef("Pod", self.raw.namespace, self.raw.name)

@@ -1,0 +1,79 @@
+"""A guess about a probe never hides failing requests, and a probe's success proves nothing."""
+
+from datetime import UTC, datetime
+
+import pytest
+
+from interlock.core.clusters.objects import KubeObject, ObjectRef
+from interlock.tools.analysis.diagnose.inputs.container_logs import parse_container_log
+from interlock.tools.analysis.diagnose.inputs.log_activity import extract_log_activity
+from interlock.tools.analysis.diagnose.inputs.server_failures import find_failed_requests
+from interlock.tools.analysis.diagnose.inputs.views import Pod
+from tests.tools.analysis.diagnose.test_access_lines import FORMATS
+
+NOW = datetime(2026, 5, 6, tzinfo=UTC)
+API = ObjectRef("Deployment", "shop", "api")
+
+
+def log_requests(path, status, *, count=10, method="GET", template=FORMATS["common"]):
+    return [
+        template.format(method=method, path=path.format(id=number), status=status) for number in range(count)
+    ]
+
+
+def read_log(texts, probe_path=None):
+    container = {"name": "api"}
+    if probe_path is not None:
+        container["readinessProbe"] = {"httpGet": {"path": probe_path, "port": 80}}
+    manifest = {"metadata": {"name": "api-1", "namespace": "shop"}, "spec": {"containers": [container]}}
+    pod = Pod(KubeObject(manifest), API)
+    log_text = "".join(f"{NOW:%FT%TZ} {text}\n" for text in texts)
+    return parse_container_log(log_text, pod, pod.containers[0]).lines
+
+
+def count_failed_requests(texts, probe_path=None):
+    failed_requests = find_failed_requests(API, read_log(texts, probe_path), start=NOW)
+    return failed_requests.request_count if failed_requests else 0
+
+
+@pytest.mark.parametrize("template", FORMATS.values(), ids=FORMATS)
+@pytest.mark.parametrize(
+    "path", ["/cart", "/status", "/status/{id}", "/users/alice/status", "/prometheus/rules", "/v1/metrics"]
+)
+@pytest.mark.parametrize(
+    ("probed_path", "declared_path"), [("/up", "up?full=1"), ("/", ""), ("/k8s/ready", None)]
+)
+def test_failing_requests_count_whatever_their_path(template, path, probed_path, declared_path):
+    probes = log_requests(probed_path, 200, template=template)
+    requests = log_requests(path, 403, template=template)
+    assert count_failed_requests(probes + requests, declared_path) == len(requests)
+
+
+@pytest.mark.parametrize(
+    ("path", "declared_path"), [("/up", "/up"), ("/healthz", None), ("/actuator/prometheus", None)]
+)
+def test_probes_that_failed_during_the_start_are_no_requests(path, declared_path):
+    assert not count_failed_requests(log_requests(path, 503) + log_requests(path, 200), declared_path)
+
+
+def test_scrapes_of_a_missing_endpoint_are_no_requests():
+    assert not count_failed_requests(log_requests("/metrics", 404))
+
+
+def test_many_paths_that_read_like_a_probe_are_successes():
+    assert not count_failed_requests(log_requests("/orders/{id}/status", 200) + log_requests("/cart", 404))
+
+
+def test_a_write_to_the_path_of_a_probe_counts():
+    assert count_failed_requests(log_requests("/", 200) + log_requests("/", 401, method="POST"), "/") == 10
+
+
+def test_a_log_that_names_the_kubelet_shows_the_users_of_its_path():
+    probes = [f'{text} "-" "kube-probe/1.34"' for text in log_requests("/", 200)]
+    assert count_failed_requests(probes + log_requests("/", 403), "/") == 10
+
+
+def test_the_activity_has_no_probes_and_every_failure():
+    lines = read_log(log_requests("/up", 200) + log_requests("/status/{id}", 500, count=3), "/up")
+    activity = extract_log_activity(lines)
+    assert (len(activity.success_times), len(activity.failure_times)) == (0, 3)
