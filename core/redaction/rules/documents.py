@@ -228,7 +228,7 @@ def _iter_single_column_secrets(raw: bytes) -> Iterator[SecretMatch]:
         header, *cells = _SINGLE_CELL_PATTERN.finditer(raw, column.start(), column.end())
         name = _read_secret_name(header[0])
         for cell in cells:
-            if name and _looks_like_bare_secret(name, cell[0]):
+            if name and (_looks_like_bare_secret(name, cell[0]) or _is_uuid_cell(cell[0])):
                 yield from _iter_secret_words(name, cell[0], cell.start())
 
 
@@ -262,14 +262,16 @@ def _iter_cell_secrets(
         cells = list(row)
         is_sentence = not is_padded and any(cell.startswith(b" ") for _, cell in cells)  # a comma and a space
         width = 0 if is_sentence else len(cells)
-        is_pair = row_number > 0 and width > 0 and sum(bool(cell.strip()) for _, cell in cells) == 2
+        has_two_cells = width > 0 and sum(bool(cell.strip()) for _, cell in cells) == 2
+        is_pair = row_number > 0 and has_two_cells
         row_name = ""
         for column, (offset, cell) in enumerate(cells):
             header_name = header_names.get(column, "")
             for name in filter(None, dict.fromkeys((header_name, possible_names.get(column), row_name))):
                 if (name == header_name and 0 < width == header_width) or (is_pair and name == row_name):
                     yield from _iter_whole_password(name, cell, offset)
-                if name == header_name or _looks_like_bare_secret(name, cell):
+                is_named_uuid = has_two_cells and name == row_name and _is_uuid_cell(cell)
+                if name == header_name or is_named_uuid or _looks_like_bare_secret(name, cell):
                     yield from _iter_secret_words(name, cell, offset)
             cell_name = read_name(cell) or ""
             if rate_secret_likelihood(cell_name) is SecretLikelihood.SURE:
@@ -293,6 +295,10 @@ def _looks_like_bare_secret(name: str, text: bytes) -> bool:
     has_every_class = all(any(map(is_class, value)) for is_class in (str.isupper, str.islower, str.isdigit))
     is_telling = is_password_looking if has_password_word(name) else is_random_looking
     return has_every_class or (value.isalnum() and is_telling(value))
+
+
+def _is_uuid_cell(text: bytes) -> bool:
+    return is_uuid(text.strip().strip(_FORMAT_MARKS).decode(errors="replace"))
 
 
 def _read_secret_name(cell: bytes) -> str:

@@ -116,3 +116,19 @@ def test_a_tag_does_not_change_how_a_block_is_judged(tags):
         Redactor().clean_text(f"password:{tag} |\n  k8Qz3vTn7Lp2Xw9R\n") for tag in ("", f" {tags}")
     )
     assert tagged.replace(f" {tags}", "") == plain
+
+
+@pytest.mark.parametrize(
+    ("template", "is_hidden"),
+    [
+        ("api_key,requests\n{},10\n", True),
+        ("api_key\n{}\n", True),
+        ("name,value\napi_key,{}\n", True),
+        ("client_secret;{}\nregion;eu\n", True),
+        ("api_key_id,requests\n{},10\n", False),
+        ("setting,request_id,user\napi_key,{},bob\n", False),
+    ],
+)
+def test_a_uuid_is_hidden_where_a_sheet_names_it_as_a_key(template, is_hidden):
+    uuid = "3f2b8c1e-9a4d-4e7b-8c21-5d6e7f8a9b0c"
+    assert (uuid not in Redactor().clean_text(template.format(uuid))) is is_hidden

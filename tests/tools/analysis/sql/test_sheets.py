@@ -234,6 +234,7 @@ def test_uuids_and_short_keys_are_hidden_below_a_visible_header(header, keys):
         ("", "NULL"),
         ("db1_host", "db2_host", "db3_host"),
         ("database", "username", "s3bucket"),
+        ("10.20.31.14", "10.45.67.28", "10.78.92.53"),
     ],
 )
 def test_a_list_of_settings_shows_no_secret_as_a_column_name(first_row, names):

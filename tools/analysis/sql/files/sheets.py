@@ -185,12 +185,14 @@ def _heads_column_of_secrets(header: list[str], rows: Rows, redacted_rows: Rows)
 
 
 def _are_keys_of_one_kind(cells: set[str]) -> bool:
-    """Generated keys have one length and differ in many places, unlike `db1_host` and `db2_host`."""
+    """Generated keys have one length, and mix letters with digits in many places, unlike names and addresses."""
     if len(cells) < _MIN_KEY_COUNT or len(set(map(len, cells))) > 1:
         return False
     differing_places = [set(chars) for chars in zip(*cells, strict=True) if len(set(chars)) > 1]
-    random_places = [chars for chars in differing_places if any(map(str.isdigit, chars))]
-    return len(differing_places) >= _MIN_DIFFERING_PLACES and 2 * len(random_places) >= len(differing_places)
+    random_places = [
+        chars for chars in differing_places if any(map(str.isdigit, chars)) and any(map(str.isalpha, chars))
+    ]
+    return len(differing_places) >= _MIN_DIFFERING_PLACES and 3 * len(random_places) >= len(differing_places)
 
 
 def _may_name_setting(cell: str) -> bool:
