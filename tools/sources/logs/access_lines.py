@@ -6,7 +6,6 @@ logs of AWS load balancers, and the usual field names of logfmt and JSON.
 
 from __future__ import annotations
 
-from collections.abc import Collection
 from dataclasses import dataclass
 
 from interlock.core.text.linear_regex import compile_linear
@@ -14,6 +13,7 @@ from interlock.tools.sources.logs.status_fields import STATUS_NAME_END_REGEX, re
 
 _METHOD_REGEX = r"(?P<method>GET|HEAD|POST|PUT|PATCH|DELETE|OPTIONS)"
 _PATH_REGEX = r"(?P<path>/[^\s\"?]{0,300})"
+_PATH_NAME_REGEX = r"(?:[pP]ath|uri|url|route)[\"']?[=:]\s?\"?"
 _STATUS_REGEX = r"(?P<status>[1-5]\d\d)\b"
 _STATUS_FIELD_REGEX = r"\b(?:status(?:_?[cC]ode)?|response_code)[\"']?[=:]\s?\"?"
 HTTP_METHOD_PATTERN = compile_linear(rf"\b{_METHOD_REGEX}\b")
@@ -35,8 +35,10 @@ _ANY_STATUS_FIELD_PATTERN = compile_linear(
     rf"(?P<name>[\w.-]*{STATUS_NAME_END_REGEX})[\"']?[=:]\s?\"?{_STATUS_REGEX}"
 )
 _METHOD_FIELD_PATTERN = compile_linear(rf"[mM]ethod[\"']?[=:]\s?\"?{_METHOD_REGEX}")
-_PATH_FIELD_PATTERN = compile_linear(rf"(?:[pP]ath|uri|url|route)[\"']?[=:]\s?\"?{_PATH_REGEX}")
-_REQUEST_LINE_PATTERN = compile_linear(rf"\b{_METHOD_REGEX} +\"?{_PATH_REGEX}")
+_PATH_FIELD_PATTERN = compile_linear(_PATH_NAME_REGEX + _PATH_REGEX)
+_TARGET_REGEX = r"(?P<target>/[^\s\"]*)"
+_REQUEST_LINE_PATTERN = compile_linear(rf"\b{_METHOD_REGEX} +\"?(?:\w+://[^/\s]*)?{_TARGET_REGEX}")
+_TARGET_FIELD_PATTERN = compile_linear(rf"{_PATH_NAME_REGEX}{_TARGET_REGEX}")
 _HAPROXY_FAILURE_REASONS = {
     "sH": "HAProxy's timeout server ran out after {} ms",
     "sC": "HAProxy's timeout connect ran out after {} ms",
@@ -92,16 +94,7 @@ def find_http_status(text: str) -> str:
     return request.status if request else ""
 
 
-def find_request_path(text: str, methods: Collection[str] = ()) -> str:
-    """Return the path that a line reports, also without a status, or ''. A method in the line must be among `methods`."""
-    if request := parse_access_log_line(text):
-        method = request.method
-        path = request.path
-    elif match := _PATH_FIELD_PATTERN.search(text) or _REQUEST_LINE_PATTERN.search(text):
-        method_match = HTTP_METHOD_PATTERN.search(text)
-        method = method_match["method"] if method_match else ""
-        path = match["path"]
-    else:
-        return ""
-    is_other_method = bool(method and methods) and method not in methods
-    return "" if is_other_method else path
+def find_request_target(text: str) -> str:
+    """Return the path that a line reports, with its query, or ''. The line needs no status."""
+    match = _REQUEST_LINE_PATTERN.search(text) or _TARGET_FIELD_PATTERN.search(text)
+    return match["target"] if match else ""

@@ -68,7 +68,9 @@ def test_requests_that_all_fail_are_found_in_every_format(template, status, has_
         template.format(method="GET", path="/readyz", status=200),
         template.format(method="PUT", path="/cart", status=status),
     ]
-    lines = [SimpleNamespace(at=now, text=text, warns=False, probe_paths=()) for text in texts * 10]
+    lines = [
+        SimpleNamespace(at=now, text=text, warns=False, pod="api-1", probe_paths=()) for text in texts * 10
+    ]
     failed_requests = find_failed_requests(ObjectRef("Deployment", NS, "api"), lines, start=now)
     assert (failed_requests is not None) is has_failed
 
@@ -84,6 +86,8 @@ def test_requests_that_all_fail_are_found_in_every_format(template, status, has_
 )
 def test_an_outgoing_call_neither_hides_nor_feigns_failing_requests(texts, has_failed):
     now = datetime(2026, 5, 6, tzinfo=UTC)
-    lines = [SimpleNamespace(at=now, text=text, warns=False, probe_paths=()) for text in texts * 10]
+    lines = [
+        SimpleNamespace(at=now, text=text, warns=False, pod="api-1", probe_paths=()) for text in texts * 10
+    ]
     failed_requests = find_failed_requests(ObjectRef("Deployment", NS, "api"), lines, start=now)
     assert (failed_requests is not None) is has_failed

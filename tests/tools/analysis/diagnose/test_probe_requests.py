@@ -7,7 +7,10 @@ import pytest
 from interlock.core.clusters.objects import KubeObject, ObjectRef
 from interlock.tools.analysis.diagnose.inputs.container_logs import parse_container_log
 from interlock.tools.analysis.diagnose.inputs.log_activity import extract_log_activity
-from interlock.tools.analysis.diagnose.inputs.server_failures import find_failed_requests
+from interlock.tools.analysis.diagnose.inputs.server_failures import (
+    find_failed_requests,
+    find_server_failures,
+)
 from interlock.tools.analysis.diagnose.inputs.views import Pod
 from tests.tools.analysis.diagnose.test_access_lines import FORMATS
 
@@ -23,7 +26,9 @@ def log_requests(path, status, *, count=10, method="GET", template=FORMATS["comm
 
 def read_log(texts, probe_path=None):
     container = {"name": "api"}
-    if probe_path is not None:
+    if isinstance(probe_path, list):
+        container["readinessProbe"] = {"exec": {"command": probe_path}}
+    elif probe_path is not None:
         container["readinessProbe"] = {"httpGet": {"path": probe_path, "port": 80}}
     manifest = {"metadata": {"name": "api-1", "namespace": "shop"}, "spec": {"containers": [container]}}
     pod = Pod(KubeObject(manifest), API)
@@ -41,7 +46,14 @@ def count_failed_requests(texts, probe_path=None):
     "path", ["/cart", "/status", "/status/{id}", "/users/alice/status", "/prometheus/rules", "/v1/metrics"]
 )
 @pytest.mark.parametrize(
-    ("probed_path", "declared_path"), [("/up", "up?full=1"), ("/", ""), ("/k8s/ready", None)]
+    ("probed_path", "declared_path"),
+    [
+        ("/up", "up?full=1"),
+        ("/", ""),
+        ("/k8s/ready", None),
+        ("/_healthcheck", None),
+        ("/selftest", ["sh", "-c", "curl -f localhost:80/selftest"]),
+    ],
 )
 def test_failing_requests_count_whatever_their_path(template, path, probed_path, declared_path):
     probes = log_requests(probed_path, 200, template=template)
@@ -77,3 +89,26 @@ def test_the_activity_has_no_probes_and_every_failure():
     lines = read_log(log_requests("/up", 200) + log_requests("/status/{id}", 500, count=3), "/up")
     activity = extract_log_activity(lines)
     assert (len(activity.success_times), len(activity.failure_times)) == (0, 3)
+
+
+@pytest.mark.parametrize("template", FORMATS.values(), ids=FORMATS)
+@pytest.mark.parametrize("path", ["/", "/?q={id}"])
+def test_users_who_fail_between_the_probes_on_their_path_count(template, path):
+    probes = log_requests("/", 200, count=120, template=template)
+    requests = log_requests(path, 500, count=120, template=template)
+    lines = read_log([text for pair in zip(probes, requests, strict=True) for text in pair], "/")
+    assert find_server_failures(API, lines, start=NOW).failure_count == len(requests)
+
+
+@pytest.mark.parametrize(
+    ("method", "agent", "failure_count"),
+    [("GET", "ELB-HealthChecker/2.0", 0), ("GET", "Prometheus/3.1.0", 0), ("POST", "Prometheus/3.1.0", 10)],
+)
+def test_only_the_reads_of_a_prober_are_probes(method, agent, failure_count):
+    texts = [f'{text} "-" "{agent}"' for text in log_requests("/", 401, method=method)]
+    assert count_failed_requests(texts) == failure_count
+
+
+def test_the_failures_name_their_path_without_its_query():
+    failed_requests = find_failed_requests(API, read_log(log_requests("/cart?user={id}", 401)), start=NOW)
+    assert (failed_requests.usual_status, failed_requests.usual_path) == ("401", "/cart")

@@ -8,7 +8,7 @@ from dataclasses import dataclass
 from datetime import datetime
 
 from interlock.core.text.linear_regex import LineBlocks, compile_linear
-from interlock.tools.analysis.diagnose.inputs.probe_requests import is_known_probe, may_be_probe
+from interlock.tools.analysis.diagnose.inputs.probe_requests import may_be_probe, names_prober
 from interlock.tools.analysis.diagnose.log_lines import WorkloadLogLine
 
 _RESPONSE_STATUS_PATTERN = compile_linear(
@@ -44,8 +44,11 @@ def extract_log_activity(lines: Iterable[WorkloadLogLine]) -> LogActivity:
     normal_line_times = []
     for index, (timestamp, line) in enumerate(timed_lines):
         status_class = status_class_by_index.get(index, "")
-        is_probe = is_known_probe if status_class == "5" else may_be_probe
-        if is_probe(line.text, line.probe_paths):
+        # Users may share a probe's path, so only the prober's own name excuses a failure.
+        is_probe = (
+            names_prober(line.text) if status_class == "5" else may_be_probe(line.text, line.probe_paths)
+        )
+        if is_probe:
             continue
         times_by_status_class["2" if status_class == "3" else status_class].append(timestamp)
         if status_class != "5" and not line.warns:

@@ -16,10 +16,15 @@ from functools import cache
 
 from interlock.core.clusters.objects import ObjectRef
 from interlock.core.text.linear_regex import LineBlocks, compile_linear
+from interlock.core.text.wording import truncate_with_ellipsis
 from interlock.tools.analysis.diagnose.inputs.log_line_group import LogLineGroup
 from interlock.tools.analysis.diagnose.inputs.probe_requests import Response, drop_probes
 from interlock.tools.analysis.diagnose.log_lines import WorkloadLogLine
-from interlock.tools.sources.logs.access_lines import HTTP_METHOD_PATTERN, parse_access_log_line
+from interlock.tools.sources.logs.access_lines import (
+    HTTP_METHOD_PATTERN,
+    find_request_target,
+    parse_access_log_line,
+)
 
 STATUS_PATTERN = compile_linear(
     r'(?:(?:status(?:[_.]?code)?|(?:response|http)[_.]?code|(?P<bare_code>\bcode))"?(?:=|: ?)"?|HTTP/[\d.]+" )'
@@ -46,6 +51,7 @@ _MAX_BURST_FAILURES = 100
 _MAX_MISSING_FAILURES = 5
 """The failures have ended if their share predicts more than this number since the last one."""
 
+_MAX_PATH_CHARS = 60
 _MIN_FAILED_REQUESTS = 10
 """An idle workload may get a few requests from a scanner, and refuse them all."""
 
@@ -67,11 +73,14 @@ class FailedRequests:
     workload: ObjectRef
     request_count: int
     usual_status: str
+    usual_path: str
+    """The most frequent path among the requests with `usual_status`, or '' if the log has none."""
 
     def describe(self) -> str:
         """Return the failures as a sentence."""
         requests = f"the last {self.request_count} requests that {self.workload.name} logged"
-        return f"Health checks apart, none of {requests} succeeded; the most frequent status is {self.usual_status}."
+        usual_failure = f"{self.usual_status} for {self.usual_path}" if self.usual_path else self.usual_status
+        return f"Apart from paths that may be probes, none of {requests} succeeded; the most frequent status is {usual_failure}."
 
 
 def find_server_failures(
@@ -125,7 +134,14 @@ def find_failed_requests(
     if not has_access_log and len(responses) * 2 < len(recent_lines):
         return None
     usual_status, _ = Counter(statuses).most_common(1)[0]
-    return FailedRequests(workload, request_count=len(statuses), usual_status=usual_status)
+    targets = [find_request_target(line.text) for line, status in responses if status == usual_status]
+    usual_path, _ = Counter(target.partition("?")[0] for target in targets).most_common(1)[0]
+    return FailedRequests(
+        workload,
+        request_count=len(statuses),
+        usual_status=usual_status,
+        usual_path=truncate_with_ellipsis(usual_path, _MAX_PATH_CHARS),
+    )
 
 
 def _is_preflight(line: WorkloadLogLine) -> bool:

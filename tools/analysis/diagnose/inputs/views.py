@@ -17,6 +17,11 @@ from interlock.core.clusters.quantities import parse_quantity
 from interlock.core.clusters.rules.events import get_first_event_time, get_last_event_time
 from interlock.core.clusters.rules.pod_resources import get_limit_in_force
 from interlock.core.formats.json_view import JsonView
+from interlock.core.text.linear_regex import compile_linear
+
+_URL_PATTERN = compile_linear(
+    r"(?:https?://[^/\s\"']+|\b(?:localhost|127\.0\.0\.1)(?::[^/\s\"']+)?)(?P<path>/[^\s\"';]*)?"
+)
 
 
 @dataclass(frozen=True)
@@ -129,14 +134,12 @@ class Pod:
 
     @cached_property
     def probe_paths(self) -> frozenset[str]:
-        """The paths that the kubelet's probes and Prometheus read, without their queries."""
-        http_probes = [
-            container.spec.get_child(probe_name, "httpGet")
-            for container in self.containers
-            for probe_name in ("startupProbe", "readinessProbe", "livenessProbe")
-        ]
-        paths = [probe.get_text("path").partition("?")[0] for probe in http_probes if probe]
-        return self.scrape_paths | {"/" + path.removeprefix("/") for path in paths}
+        """The paths that the kubelet's probes and Prometheus read. A log may show them with or without a query."""
+        paths = set(self.scrape_paths)
+        for container in self.containers:
+            for probe_name in ("startupProbe", "readinessProbe", "livenessProbe"):
+                paths.update(_list_probe_paths(container.spec.get_child(probe_name)))
+        return frozenset(paths | {path.partition("?")[0] for path in paths})
 
     @cached_property
     def ref(self) -> ObjectRef:
@@ -311,3 +314,11 @@ def list_pod_containers(pod: KubeObject) -> tuple[Container, ...]:
         ]
         containers += [Container(JsonView({}), status, is_init, pod) for status in statuses.values()]
     return tuple(containers)
+
+
+def _list_probe_paths(probe: JsonView) -> list[str]:
+    """Return the path of an HTTP probe, or the paths of the URLs in a probe's command."""
+    if http_get := probe.get_child("httpGet"):
+        return ["/" + http_get.get_text("path").removeprefix("/")]
+    command = " ".join(probe.get_string_list("exec", "command"))
+    return [url["path"] or "/" for url in _URL_PATTERN.finditer(command)]
