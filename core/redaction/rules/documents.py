@@ -73,6 +73,7 @@ _WORD_PATTERN = re.compile(rb"\S+")
 _SINGLE_CELL_PATTERN = re.compile(rb"[^\s\x00`]\S*")
 _LABELLED_TEXT_PATTERN = re.compile(rb"(?:(?!</|<br)[^\t\n\x00|\\]|\\\S){0,300}")
 _WHOLE_VALUE_PATTERN = re.compile(rb"\s*+(?:`([^`]++)`.*|([^\s(][^(]*?)\s*+(?: ?\([^()]*+\)\s*+)?)")
+_ID_HEADER_PATTERN = re.compile(rb"(?i)id[\s\"]{0,3}\Z")
 _REMARK_PATTERN = re.compile(r"\([^()]*\)")
 
 
@@ -235,9 +236,9 @@ def _iter_single_column_secrets(raw: bytes) -> Iterator[SecretMatch]:
 def _iter_table_secrets(table: bytes, delimiter: bytes, offset: int) -> Iterator[SecretMatch]:
     def iter_rows(row_start: int) -> Iterator[Iterable[tuple[int, bytes]]]:
         has_name = False
-        for row in table.split(b"\n"):
+        for row_number, row in enumerate(table.split(b"\n")):
             has_name = has_name or bool(_NAME_STEM_PATTERN.search(row.lower()))
-            cells = _CELL_PATTERN_BY_DELIMITER[delimiter].finditer(row) if has_name else ()
+            cells = _CELL_PATTERN_BY_DELIMITER[delimiter].finditer(row) if has_name or not row_number else ()
             yield [(row_start + cell.start(1), cell[1]) for cell in cells]
             row_start += len(row) + 1
 
@@ -258,22 +259,23 @@ def _iter_cell_secrets(
     header_names: dict[int, str] = {}
     possible_names: dict[int, str] = {}
     header_width = 0
+    id_columns: set[int] = set()
     for row_number, row in enumerate(rows):
         cells = list(row)
         is_sentence = not is_padded and any(cell.startswith(b" ") for _, cell in cells)  # a comma and a space
         width = 0 if is_sentence else len(cells)
-        has_two_cells = width > 0 and sum(bool(cell.strip()) for _, cell in cells) == 2
-        is_pair = row_number > 0 and has_two_cells
+        is_pair = row_number > 0 and width > 0 and sum(bool(cell.strip()) for _, cell in cells) == 2
         row_name = ""
+        previous_name = ""
         for column, (offset, cell) in enumerate(cells):
             header_name = header_names.get(column, "")
             for name in filter(None, dict.fromkeys((header_name, possible_names.get(column), row_name))):
                 if (name == header_name and 0 < width == header_width) or (is_pair and name == row_name):
                     yield from _iter_whole_password(name, cell, offset)
-                is_named_uuid = has_two_cells and name == row_name and _is_uuid_cell(cell)
+                is_named_uuid = name == previous_name and column not in id_columns and _is_uuid_cell(cell)
                 if name == header_name or is_named_uuid or _looks_like_bare_secret(name, cell):
                     yield from _iter_secret_words(name, cell, offset)
-            cell_name = read_name(cell) or ""
+            cell_name = previous_name = read_name(cell) or ""
             if rate_secret_likelihood(cell_name) is SecretLikelihood.SURE:
                 row_name = possible_names[column] = cell_name
             elif cell_name:  # a name with further words displaces no surer one
@@ -282,6 +284,7 @@ def _iter_cell_secrets(
         if row_number == 0:
             header_names = dict(possible_names)
             header_width = width
+            id_columns = {column for column, (_, cell) in enumerate(cells) if _ID_HEADER_PATTERN.search(cell)}
 
 
 def _looks_like_bare_secret(name: str, text: bytes) -> bool:

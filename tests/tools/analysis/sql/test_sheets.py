@@ -241,3 +241,15 @@ def test_a_list_of_settings_shows_no_secret_as_a_column_name(first_row, names):
     types, _, notes = read_sheet(f"{first_row}\n" + "".join(f"{name},5432\n" for name in names))
     assert list(types)[1].startswith("<secret:")
     assert any("#2" in note for note in notes)
+
+
+@pytest.mark.parametrize(
+    "names",
+    [
+        ["1feb0ef4-3267-4183-a1ec-9d742d4117de"],
+        ["00:1a:2b:3c:4d:5e", "0c:9f:e1:a7:b2:c4", "f4:d3:88:1b:6e:07"],
+    ],
+)
+def test_ids_below_a_password_do_not_make_it_a_column_name(names):
+    types, _, _ = read_sheet("db_password;sunflower\n" + "".join(f"{name};tenant\n" for name in names))
+    assert "sunflower" not in types
