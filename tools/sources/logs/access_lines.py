@@ -39,6 +39,9 @@ _PATH_FIELD_PATTERN = compile_linear(_PATH_NAME_REGEX + _PATH_REGEX)
 _TARGET_REGEX = r"(?P<target>/[^\s\"]*)"
 _REQUEST_LINE_PATTERN = compile_linear(rf"\b{_METHOD_REGEX} +\"?(?:\w+://[^/\s]*)?{_TARGET_REGEX}")
 _TARGET_FIELD_PATTERN = compile_linear(rf"{_PATH_NAME_REGEX}{_TARGET_REGEX}")
+_ID_SEGMENT_PATTERN = compile_linear(r"[\w.-]*\d[\w.-]*|[0-9a-f-]{16,}")
+_API_VERSION_PATTERN = compile_linear(r"v\d{1,2}")
+"""Matches a path segment that is an API version. Any other segment with a digit is treated as an ID."""
 _HAPROXY_FAILURE_REASONS = {
     "sH": "HAProxy's timeout server ran out after {} ms",
     "sC": "HAProxy's timeout connect ran out after {} ms",
@@ -98,3 +101,13 @@ def find_request_target(text: str) -> str:
     """Return the path that a line reports, with its query, or ''. The line needs no status."""
     match = _REQUEST_LINE_PATTERN.search(text) or _TARGET_FIELD_PATTERN.search(text)
     return match["target"] if match else ""
+
+
+def mask_ids_in_path(path: str) -> str:
+    """Return the path with `*` for each id, so that the requests of one endpoint count together."""
+    return "/".join(
+        "*"
+        if _ID_SEGMENT_PATTERN.fullmatch(segment) and not _API_VERSION_PATTERN.fullmatch(segment)
+        else segment
+        for segment in path.split("/")
+    )

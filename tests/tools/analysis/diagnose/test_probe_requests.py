@@ -110,5 +110,12 @@ def test_only_the_reads_of_a_prober_are_probes(method, agent, failure_count):
 
 
 def test_the_failures_name_their_path_without_its_query():
-    failed_requests = find_failed_requests(API, read_log(log_requests("/cart?user={id}", 401)), start=NOW)
-    assert (failed_requests.usual_status, failed_requests.usual_path) == ("401", "/cart")
+    failed_requests = find_failed_requests(
+        API, read_log(log_requests("/cart/{id}?user={id}", 401)), start=NOW
+    )
+    assert (failed_requests.usual_status, failed_requests.usual_path) == ("401", "/cart/*")
+
+
+def test_a_probe_that_seldom_fails_or_changes_its_query_hides_no_outage():
+    probes = (log_requests("/health?t={id}", 200, count=20) + log_requests("/health", 503, count=1)) * 4
+    assert count_failed_requests(probes + log_requests("/cart", 401)) == 10

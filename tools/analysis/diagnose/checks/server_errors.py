@@ -38,13 +38,11 @@ from interlock.tools.sources.logs.access_lines import (
     COMMON_LOG_PATTERN,
     HTTP_METHOD_PATTERN,
     Request,
+    mask_ids_in_path,
     parse_access_log_line,
 )
 
 PATTERN = COMMON_LOG_PATTERN
-_ID_SEGMENT_PATTERN = compile_linear(r"[\w.-]*\d[\w.-]*|[0-9a-f-]{16,}")
-_API_VERSION_PATTERN = compile_linear(r"v\d{1,2}")
-"""Matches a path segment that is an API version. Any other segment with a digit is treated as an ID."""
 _REASON_PATTERN = compile_linear(r"^(?::| -) (?P<reason>[A-Za-z]\S* \S+ \S.*)")
 """Matches three or more words after the status code. A plain access log has sizes and times in that position.
 """
@@ -170,21 +168,12 @@ def _format_endpoint_key(context: DiagnosisContext, line: WorkloadLogLine, reque
 
     For the log of an ingress controller, the Service is added, because many Services have the same paths.
     """
-    endpoint = f"{request.method} {_mask_ids_in_path(request.path)}"
+    endpoint = f"{request.method} {mask_ids_in_path(request.path)}"
     if line.workload is None or not is_ingress_controller(line.workload):
         return endpoint
     service = context.routes.find_service_in_log_line(line.workload, line.text)
     upstream_name = service.name if service else parse_upstream_name(line.text)
     return f"{endpoint} for {upstream_name}" if upstream_name else endpoint
-
-
-def _mask_ids_in_path(path: str) -> str:
-    return "/".join(
-        "*"
-        if _ID_SEGMENT_PATTERN.fullmatch(segment) and not _API_VERSION_PATTERN.fullmatch(segment)
-        else segment
-        for segment in path.split("/")
-    )
 
 
 def build_server_error_brief(finding: Finding) -> Brief:

@@ -15,15 +15,15 @@ from interlock.tools.sources.logs.access_lines import HTTP_METHOD_PATTERN, find_
 type Response = tuple[WorkloadLogLine, str]
 """A log line and the status that it reports."""
 
-_PROBER_PATTERN = compile_linear(r"kube-probe|(?:prometheus|healthchecker)/\d", ignore_case=True)
+_PROBER_PATTERN = compile_linear(r"kube-probe|(?:prometheus|healthchecker|googlehc)/\d", ignore_case=True)
 _GRPC_HEALTH_SERVICE = "grpc.health.v1.Health"
 _HEALTH_PATH_PATTERN = compile_linear(
-    r"/_?(?:health|(?:readyz?|livez?|metrics|ping|status)\b)|prometheus", ignore_case=True
+    r"/_?(?:health(?:[yz]|_?check)?|readyz?|livez?|metrics|ping|status)\b|prometheus", ignore_case=True
 )
 _MAX_HEALTH_PATHS = 4
 """Probes repeat a few paths. More paths, such as `/orders/7/status` and `/orders/8/status`, are those of users."""
-_MAX_PROBE_OUTAGES = 2
-"""Where failures keep coming between the successes, users share the path with the probe."""
+_MAX_FAILURE_SPELLS = 2
+_MAX_FAILURE_SHARE = 0.2
 
 
 def names_prober(text: str) -> bool:
@@ -53,7 +53,7 @@ def drop_probes(responses: Sequence[Response], is_failure: Callable[[str], bool]
     answered_paths = set()
     shared_paths = {""}
     for (_, path), failures in failures_by_pod_and_path.items():
-        if _count_outages(failures) > _MAX_PROBE_OUTAGES:
+        if _is_shared_with_users(failures):
             shared_paths.add(path)
         if not all(failures):
             answered_paths.add(path)
@@ -67,8 +67,10 @@ def drop_probes(responses: Sequence[Response], is_failure: Callable[[str], bool]
     ]
 
 
-def _count_outages(failures: Sequence[bool]) -> int:
-    return sum(has_failed and not had_failed for had_failed, has_failed in pairwise(failures))
+def _is_shared_with_users(failures: Sequence[bool]) -> bool:
+    """A ready pod's probe fails in a few spells or seldom. Many failures between its successes are of users."""
+    spell_count = sum(has_failed and not had_failed for had_failed, has_failed in pairwise(failures))
+    return spell_count > _MAX_FAILURE_SPELLS and sum(failures) > _MAX_FAILURE_SHARE * len(failures)
 
 
 def _may_be_read(text: str) -> bool:
@@ -88,5 +90,5 @@ def _find_health_path(text: str) -> str:
     """Return the requested path if it reads like that of a probe, and otherwise ''."""
     if not _HEALTH_PATH_PATTERN.search(text):
         return ""
-    target = find_request_target(text)
-    return target if _HEALTH_PATH_PATTERN.search(target) else ""
+    path, _, _ = find_request_target(text).partition("?")
+    return path if _HEALTH_PATH_PATTERN.search(path) else ""

@@ -23,6 +23,7 @@ from interlock.tools.analysis.diagnose.log_lines import WorkloadLogLine
 from interlock.tools.sources.logs.access_lines import (
     HTTP_METHOD_PATTERN,
     find_request_target,
+    mask_ids_in_path,
     parse_access_log_line,
 )
 
@@ -135,7 +136,9 @@ def find_failed_requests(
         return None
     usual_status, _ = Counter(statuses).most_common(1)[0]
     targets = [find_request_target(line.text) for line, status in responses if status == usual_status]
-    usual_path, _ = Counter(target.partition("?")[0] for target in targets).most_common(1)[0]
+    usual_path, _ = Counter(mask_ids_in_path(target.partition("?")[0]) for target in targets).most_common(1)[
+        0
+    ]
     return FailedRequests(
         workload,
         request_count=len(statuses),
