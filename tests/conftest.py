@@ -18,6 +18,9 @@ from interlock.core.vendor_calls import disable_vendor_calls
 # Collection creates millions of objects that stay. With the default threshold, the collector walks them again and again.
 gc.set_threshold(200_000)
 
+# Go programs, such as kubectl and Helm, would spend a third of their short runs collecting garbage.
+os.environ.setdefault("GOGC", "400")
+
 # A test module may import a library before it imports Interlock.
 disable_vendor_calls()
 

@@ -26,7 +26,7 @@ def run_helm(*arguments: str, values: str = "") -> subprocess.CompletedProcess[s
     if HELM is None:
         missing("no helm: run make test-deps")
     argv = [HELM, *arguments, str(CHART), "--namespace=ops", "--values=-"]
-    environment = {"KUBECONFIG": os.devnull}
+    environment = {"KUBECONFIG": os.devnull, "GOGC": "400"}
     return subprocess.run(argv, input=values, env=environment, capture_output=True, text=True, check=False)
 
 

@@ -135,7 +135,7 @@ class ControlPlane:
                 stdin=subprocess.DEVNULL,
                 stdout=log,
                 stderr=log,
-                env={"PATH": os.environ.get("PATH", ""), "HOME": str(self.root)},
+                env={"PATH": os.environ.get("PATH", ""), "HOME": str(self.root), "GOGC": "400"},
                 cwd=self.root,
                 start_new_session=True,
                 preexec_fn=die_with_parent,  # noqa: PLW1509  the runner has one thread

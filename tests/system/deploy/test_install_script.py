@@ -81,6 +81,7 @@ def run_script(team, choices, kube_cluster, kube_namespace, tmp_path):
     environment = {
         "PATH": f"{Path(HELM).parent}:{os.environ['PATH']}",
         "HOME": str(tmp_path),
+        "GOGC": "400",
         "KUBECONFIG": str(kube_cluster.kubeconfig),
         "INSTALL_NAMESPACE": kube_namespace,
         "INSTALL_CHART": str(CHART),

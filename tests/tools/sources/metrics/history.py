@@ -124,6 +124,7 @@ def write(home: Path, measured: dict[str, Value] | None = None) -> Path:
         "promtool",
         "tsdb",
         "create-blocks-from",
+        "--max-block-duration=1000h",  # promtool reads the whole file again for each block
         "openmetrics",
         str(home / "history.om"),
         str(home / "data"),
