@@ -283,7 +283,7 @@ class ChangeClient(ChangeViewer):
     def _build_requester_view(self, principal: Principal, change: Change) -> Change:
         change = self.add_waiting_details(change, shows_names=is_private_view(principal))
         change = self.hide_foreign_ids(self.reveal_reason(change, [principal]), [principal])
-        row, _ = self._change_store.get(change.id)
+        row = self._change_store.read_row(change.id)
         return select_change_view(self._get_policy(), principal, row, change)
 
     def _redact_reason(self, reason: str) -> str:
@@ -312,7 +312,7 @@ class ChangeClient(ChangeViewer):
         """Return the unredacted arguments of a declared request, to read its outcome. Do not display them."""
         if change.action != "run-task":
             return None
-        row, _ = self._change_store.get(change.id)
+        row = self._change_store.read_row(change.id)
         args = parse_stored_request(row.request).args
         return RunTaskArgs.model_validate(dict(args)) if args.get("seen_target") else None
 
@@ -391,7 +391,7 @@ class ChangeClient(ChangeViewer):
         return replace(prediction, approvals=self._predict_approvals(asker, proposal))
 
     def _predict_end_request(self, principal: Principal, action: str, args: EndArgs) -> Prediction:
-        row, _ = self._change_store.get(self.get(principal, args.change).id)
+        row = self._change_store.read_row(self.get(principal, args.change).id)
         original = row.load_proposal()
         if action == END_ACTION:
             return Prediction(
@@ -433,7 +433,7 @@ class ChangeClient(ChangeViewer):
         `request_change`.
         """
         change = self.get(principal, change_id)
-        row, _ = self._change_store.get(change.id)
+        row = self._change_store.read_row(change.id)
         if not change.outcome or not change.outcome.changed or row.intent is None:
             raise BadInput(f"{change_id} changed nothing that is known: there is nothing to undo")
         undo_request = load_bound_undo_request(row, parse_write_intent(row.intent))
@@ -461,7 +461,7 @@ class ChangeClient(ChangeViewer):
             raise BadInput(
                 f"{change.id} cannot be repeated as it is", hint="ask for the change that you need now"
             )
-        row, _ = self._change_store.get(change.id)
+        row = self._change_store.read_row(change.id)
         request = parse_stored_request(row.request)
 
         def quote_reason(reason: str) -> str:
@@ -491,7 +491,7 @@ class ChangeClient(ChangeViewer):
         return resolve_id(principal.id) in map(resolve_id, change.left_by)
 
     def _has_asked_for(self, principal: Principal, change: Change) -> bool:
-        row, _ = self._change_store.get(change.id)
+        row = self._change_store.read_row(change.id)
         author_ids = list(parse_stored_request(row.request).authors)
         history = self._change_store.read_history(
             change.id
@@ -523,7 +523,7 @@ class ChangeClient(ChangeViewer):
 
     def can_be_cancelled(self, change: Change) -> bool:
         """Return whether the change is open or runs in steps, is no return, and nobody has cancelled it yet."""
-        row, _ = self._change_store.get(change.id)
+        row = self._change_store.read_row(change.id)
         has_steps_left = row.state == "CLAIMED" and row.plan is not None and not row.cancelled_by
         return (
             (change.is_open or has_steps_left)
@@ -533,7 +533,7 @@ class ChangeClient(ChangeViewer):
 
     def can_only_leave(self, principal: Principal, change: Change) -> bool:
         """Return whether the principal's Cancel leaves the change open for the others."""
-        row, _ = self._change_store.get(change.id)
+        row = self._change_store.read_row(change.id)
         return can_only_leave(self._change_store, row, principal.id, self._get_policy())
 
     def leave_change(self, principal: Principal, change_id: str, *, note: str) -> Change:

@@ -204,7 +204,7 @@ class ChangeViewer(ChangeReader):
 
     def can_all_read_sources(self, readers: Sequence[Principal], change: Change) -> bool:
         """Return whether all may read the repository or source that the change shows, if it shows one."""
-        row, _ = self._change_store.get(change.id)
+        row = self._change_store.read_row(change.id)
         return all(_can_read_sources(self._get_policy(), reader, row) for reader in readers)
 
     def select_shared_view(self, change: Change, readers: Sequence[Principal]) -> Change:
@@ -229,7 +229,7 @@ class ChangeViewer(ChangeReader):
         effective_policy = self._get_policy()
         voter_ids = [decision.principal for decision in change.decisions]
         earlier_author_ids: tuple[str, ...] = ()
-        row, _ = self._change_store.get(change.id)
+        row = self._change_store.read_row(change.id)
         person = replace(principal, id=effective_policy.resolve_canonical_id(principal.id))
         if change.state == "PROPOSED" and person.id in effective_policy.collect_linked_ids(
             *change.requesters
@@ -262,7 +262,7 @@ class ChangeViewer(ChangeReader):
             return
         effective_policy = self._get_policy()
         person_id = effective_policy.resolve_canonical_id(principal.id)
-        row, _ = self._change_store.get(change.id)
+        row = self._change_store.read_row(change.id)
         barred_ids = parse_stored_request(row.request).requesters
         can_read = partial(can_read_change, effective_policy, row=row)
 
@@ -287,7 +287,7 @@ class ChangeViewer(ChangeReader):
         change = self.add_remaining_approvers(change, shows_names=shows_names)
         if change.state not in ("PROPOSED", "APPROVED", "CLAIMED"):
             return change
-        row, _ = self._change_store.get(change.id)
+        row = self._change_store.read_row(change.id)
         cap_delay = self._find_cap_delay(row) if change.is_open else None
         return replace(change, cap_delay=cap_delay, is_held=self.should_show_hold(row))
 
@@ -325,7 +325,7 @@ class ChangeViewer(ChangeReader):
         note = change.note
         try:
             effective_policy = self._get_policy()
-            row, _ = self._change_store.get(change.id)
+            row = self._change_store.read_row(change.id)
             proposal = row.load_proposal()
             voter_ids = list(collect_counted_approvers(proposal, change.decisions, effective_policy))
             if ended_count := len(change.decisions) - len(voter_ids):

@@ -307,7 +307,7 @@ class Executor:
                 raise RunInterrupted("this process ends")
 
     def _is_held(self, id: str) -> bool:
-        row, _ = self._change_store.get(id)
+        row = self._change_store.read_row(id)
         return bool(read_holding_messages(self._change_store, row))
 
     def _run_action_steps(
@@ -366,7 +366,7 @@ class Executor:
     def _determine_interrupted_result(
         self, id: str, note: str, load_proposal: Callable[[], ValidatedProposal]
     ) -> ExecutionResult:
-        if self._preflight.is_sequence(self._change_store.get(id)[0]):
+        if self._preflight.is_sequence(self._change_store.read_row(id)):
             try:
                 return SequenceRun(load_proposal(), self._open_journal(id)).build_result(note)
             except InterlockError:
@@ -376,7 +376,8 @@ class Executor:
             # The executor died during the first step. The journal does not show the outcome, so read the
             # object.
             with suppress(InterlockError):
-                validated, (row, _) = load_proposal(), self._change_store.get(id)
+                validated = load_proposal()
+                row = self._change_store.read_row(id)
                 marks = JsonView(row.intent or {}).get_child("marks")
                 first_step_taken = validated.action.has_taken_first_step(
                     validated.args, validated.connection.context, validated.proposal.digest, marks
@@ -390,7 +391,7 @@ class Executor:
         If no write was about to be sent, the change fails. Otherwise its outcome is recorded as unknown until
         a read determines it.
         """
-        row, _ = self._change_store.get(id)
+        row = self._change_store.read_row(id)
         if not self._recorder.has_write_intent(row):
             return self._recorder.record_run_result(
                 id, ExecutionResult(False, False, NO_EVIDENCE, error.message), "fail"
@@ -400,10 +401,10 @@ class Executor:
             return state
         with suppress(TransitionNotAllowed):
             self._resolve_unknown_outcome(id)
-        return self._change_store.get(id)[0].state
+        return self._change_store.read_row(id).state
 
     def _verify_and_record_effect(self, id: str, validated: ValidatedProposal) -> State:
-        row, _ = self._change_store.get(id)
+        row = self._change_store.read_row(id)
         if row.intent is None:
             raise InterlockError(f"{id} has no intent on disk")
         intent = parse_write_intent(row.intent)

@@ -13,7 +13,7 @@ from dataclasses import asdict
 from datetime import datetime, timedelta
 
 from pydantic import JsonValue, TypeAdapter
-from sqlalchemy import insert, select, update
+from sqlalchemy import bindparam, insert, select, update
 
 from interlock.approvals.execution.audit_lookup import count_sent_steps
 from interlock.approvals.framework.errors import RunInterrupted
@@ -47,6 +47,11 @@ It allows for the client's deadline (20 s) and the server's (60 s by default).
 _STEP_STATE_ADAPTER: TypeAdapter[StepState | None] = defer_type_adapter(StepState | None)
 _PROGRESS_ADAPTER: TypeAdapter[list[StepProgress]] = defer_type_adapter(list[StepProgress])
 _STEPS_ADAPTER: TypeAdapter[tuple[ActionStep, ...]] = defer_type_adapter(tuple[ActionStep, ...])
+_SELECT_STEPS = select(change_step).where(change_step.c.change == bindparam("change_id"))
+_UPDATE_STEP = update(change_step).where(
+    change_step.c.change == bindparam("change_id"), change_step.c.key == bindparam("step_key")
+)
+_INSERT_STEP = insert(change_step)
 
 
 class SqlStepJournal:
@@ -86,7 +91,7 @@ class SqlStepJournal:
 
         Raises PolicyDenied if the plan is not the one that was built from the approved proposal.
         """
-        row, _ = self._change_store.get(self._change_id)
+        row = self._change_store.read_row(self._change_id)
         if row.plan is None:
             return None
         steps = row.plan.get("steps")
@@ -112,7 +117,7 @@ class SqlStepJournal:
 
         Raises PolicyDenied if someone altered it, or put an earlier version back.
         """
-        row, _ = self._change_store.get(self._change_id)
+        row = self._change_store.read_row(self._change_id)
         records = []
         if row.plan is not None:
             document = row.plan.get("progress")
@@ -154,13 +159,12 @@ class SqlStepJournal:
 
         def upsert_step_state(transaction: ChangeTransaction) -> None:
             values = {"state": state, "note": note, "at": format_stored_time(self._change_store.clock.now())}
-            where = (change_step.c.change == self._change_id) & (change_step.c.key == key)
-            if (
-                transaction.connection.execute(update(change_step).where(where).values(**values)).rowcount
-                == 0
-            ):
+            update_result = transaction.connection.execute(
+                _UPDATE_STEP, {**values, "change_id": self._change_id, "step_key": key}
+            )
+            if update_result.rowcount == 0:
                 transaction.connection.execute(
-                    insert(change_step).values(change=self._change_id, key=key, **values)
+                    _INSERT_STEP, {**values, "change": self._change_id, "key": key}
                 )
             transaction.append_audit_record(
                 "change.step", {"change": self._change_id, "step": key, "state": state, "note": note}
@@ -201,6 +205,5 @@ class SqlStepJournal:
 
 def load_step_states(change_store: ChangeStore, id: str) -> dict[str, str]:
     """Return the state of each step of a run, by step key."""
-    query = select(change_step).where(change_step.c.change == id)
     with change_store.store.read() as connection:
-        return {row.key: row.state for row in connection.execute(query)}
+        return {row.key: row.state for row in connection.execute(_SELECT_STEPS, {"change_id": id})}

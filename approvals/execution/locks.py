@@ -16,7 +16,7 @@ from collections.abc import Collection, Iterable, Mapping
 from datetime import datetime
 from typing import Any
 
-from sqlalchemy import Row, select, text, update
+from sqlalchemy import Row, bindparam, select, text, update
 
 from interlock.approvals.execution.journal import MAX_IN_FLIGHT_TIME, SqlStepJournal
 from interlock.approvals.framework.model import Target
@@ -30,6 +30,11 @@ from interlock.core.store.tables import change, change_lock
 UseCounts = Mapping[str, int]
 """How often each lock has been taken, by its name."""
 _NETWORK_POLICIES = "networkpolicies.networking.k8s.io"
+_SELECT_HOLDERS = (
+    select(change_lock, change.c.state, change.c.lease_until)
+    .outerjoin(change, change.c.id == change_lock.c.change)
+    .where(change_lock.c.name.in_(bindparam("names", expanding=True)))
+)
 _TAKE_LOCK = text(
     "INSERT INTO change_lock (name, change, use_count) VALUES (:name, :change, :use_count + 1) "
     "ON CONFLICT (name) DO UPDATE SET change = excluded.change, use_count = excluded.use_count "
@@ -44,13 +49,8 @@ class Overtaken(RetryLater):
 def read_free_locks(change_store: ChangeStore, change_id: str, targets: Collection[Target]) -> UseCounts:
     """Return the use counts of the locks that these targets need. Raises RetryLater if another change holds one."""
     names = _name_target_locks(targets) | _name_namespace_locks(targets)
-    query = (
-        select(change_lock, change.c.state, change.c.lease_until)
-        .outerjoin(change, change.c.id == change_lock.c.change)
-        .where(change_lock.c.name.in_(names))
-    )
     with change_store.store.read() as connection:
-        rows = connection.execute(query).all()
+        rows = connection.execute(_SELECT_HOLDERS, {"names": list(names)}).all()
     for row in rows:
         if row.change != change_id and _may_still_write(row, change_store.clock.now()):
             raise RetryLater(f"{row.change} can affect this change, and runs first")

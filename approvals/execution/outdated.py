@@ -74,7 +74,7 @@ class OutdatedProposals:
     def _find_reason(self, row: ChangeRow, last_check: _LastCheck) -> str:
         validated = self.preflight.load_proposal_for_reading(row)
         if kept_id := validated.proposal.keeps:
-            ending = self.preflight.change_store.get(kept_id)[0].ending
+            ending = self.preflight.change_store.read_row(kept_id).ending
             return "" if ending and ending.state == "pending" else f"{kept_id} no longer waits for its end"
         if isinstance(validated.action, PullRequestAction) or not validated.action.has_writes:
             return ""

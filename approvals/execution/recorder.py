@@ -175,7 +175,7 @@ class ExecutionRecorder:
             changed = first_step_taken
         else:
             changed = False
-        row, _ = self._change_store.get(id)
+        row = self._change_store.read_row(id)
         intent = parse_write_intent(row.intent) if row.intent is not None and changed else None
         return ExecutionResult(changed, False, NO_EVIDENCE, note, intent)
 

@@ -13,7 +13,7 @@ from contextlib import suppress
 from datetime import datetime
 
 from pydantic import JsonValue
-from sqlalchemy import select
+from sqlalchemy import bindparam, select
 
 from interlock.approvals.registry import find_action
 from interlock.approvals.sequences.arguments import SequenceArgs, parse_steps
@@ -36,6 +36,13 @@ from interlock.core.store.tables import change
 
 INCIDENTAL_ARGS = {"parameters", "seen_at", "seen_target", "bound_to"}
 """Equal requests may differ in these. A task's parameters are part of its target."""
+_SELECT_DENIED_PROPOSALS = select(change.c.request, change.c.proposal, change.c.digest).where(
+    change.c.cluster == bindparam("cluster"),
+    change.c.namespace.in_(bindparam("namespaces", expanding=True)),
+    change.c.requested_at >= bindparam("since"),
+    change.c.state == "DENIED",
+    change.c.digest != "",  # A request that the preview refused is DENIED too, but has no digest.
+)
 
 
 def list_earlier_authors(
@@ -46,15 +53,13 @@ def list_earlier_authors(
         return ()
     steps = _list_comparable_steps(request, proposal.made_at)
     namespaces = {"", *(operation.target.namespace for operation, _ in steps)}
-    query = select(change.c.request, change.c.proposal, change.c.digest).where(
-        change.c.cluster == proposal.target.cluster,
-        change.c.namespace.in_(namespaces),
-        change.c.requested_at >= format_stored_time(proposal.made_at - RECORD_PERIOD),
-        change.c.state == "DENIED",
-        change.c.digest != "",  # A request that the preview refused is DENIED too, but has no digest.
-    )
+    parameters = {
+        "cluster": proposal.target.cluster,
+        "namespaces": list(namespaces),
+        "since": format_stored_time(proposal.made_at - RECORD_PERIOD),
+    }
     with change_store.store.read() as connection:
-        rows = connection.execute(query).all()
+        rows = connection.execute(_SELECT_DENIED_PROPOSALS, parameters).all()
     known_ids = set(proposal.requesters)
     for row in rows:
         with suppress(BadInput, PolicyDenied):  # Anyone who can insert rows can store any content.

@@ -121,7 +121,7 @@ class EndSchedule:
 
     def _judge_return(self, signed_end: SignedEnd, ending: Ending, now: datetime) -> _Step | None:
         try:
-            attempt, _ = self.change_store.get(ending.by)
+            attempt = self.change_store.read_row(ending.by)
         except NotFound:
             return self._skip_return(signed_end, ending, "the record of its return is gone", now)
         if attempt.state == "OUTCOME_UNKNOWN" and now >= attempt.expires_at:
@@ -175,7 +175,7 @@ class EndSchedule:
         read_numbers = list_sent_numbers(self.change_store.audit, signed_end.proposal, is_read_back=True)
         undo_columns = {}
         with suppress(InterlockError, ValueError):  # The row may hold anything.
-            origin, _ = self.change_store.get(signed_end.end.origin)
+            origin = self.change_store.read_row(signed_end.end.origin)
             undo_columns = build_undo_columns(
                 signed_end.row, origin, survey.back_numbers if survey else read_numbers
             )

@@ -136,7 +136,7 @@ class ApprovalWorkflow:
         Raises TransitionNotAllowed if the change is not an open request. Raises Unreachable if the cluster
         does not answer; the request then stays open and can be retried.
         """
-        row, _ = self._change_store.get(id)
+        row = self._change_store.read_row(id)
         if row.state != "REQUESTED":
             raise TransitionNotAllowed(row.state, "propose")
         try:
@@ -257,7 +257,7 @@ class ApprovalWorkflow:
         self, approver: Approver, id: str, verdict: Literal["deny", "settle", "review"]
     ) -> None:
         """Raise the error that this person would get for who they are. Nothing is stored."""
-        row, _ = self._change_store.get(id)
+        row = self._change_store.read_row(id)
         now = self._change_store.clock.now()
         require_authorized_approver(approver, row.load_proposal(), self._load_policy(), verdict, now)
 
@@ -398,7 +398,7 @@ class ApprovalWorkflow:
 
     def _select_view(self, effective_policy: EffectivePolicy, principal: Principal, change: Change) -> Change:
         change = self._reader.reveal_reason(change, [principal])
-        row, _ = self._change_store.get(change.id)
+        row = self._change_store.read_row(change.id)
         return select_change_view(effective_policy, principal, row, change)
 
     def _follow_join(self, change_id: str) -> str:
@@ -436,7 +436,7 @@ class ApprovalWorkflow:
         verdict: DecisionVerdict,
         effective_policy: EffectivePolicy,
     ) -> Sequence[FiringAlert]:
-        row, _ = self._change_store.get(id)
+        row = self._change_store.read_row(id)
         self._signer.verify_card_seal(id, row.digest, row.card)
         proposal = _require_proposal_open_for_voting(row, digest, self._change_store.read_halt_reason())
         alerts = self._require_verdict_allowed(approver, proposal, effective_policy, verdict)
@@ -549,7 +549,7 @@ class ApprovalWorkflow:
 
     def require_permission_to_revoke(self, revoker: ResolvedPrincipal, id: str) -> None:
         """Raise PolicyDenied unless this person is a requester of the change, or may decide on it."""
-        row, _ = self._change_store.get(id)
+        row = self._change_store.read_row(id)
         effective_policy = self._load_policy()
         request = parse_stored_request(row.request)
         reject_cancelled_return(request.action)

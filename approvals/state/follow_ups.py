@@ -13,7 +13,7 @@ from datetime import datetime, timedelta
 from typing import Literal
 
 from pydantic import Field, JsonValue, ValidationError
-from sqlalchemy import Connection, func, insert, or_, select, text, update
+from sqlalchemy import Connection, bindparam, func, insert, or_, select, text, update
 
 from interlock.approvals.state.symptoms import MeasuredSymptom, SymptomSample
 from interlock.core.clock import Clock, format_stored_time, parse_time
@@ -39,6 +39,7 @@ _INSERT_FOLLOW_UP_SQL = text(
 _IN_PROGRESS_STATES = ("PROPOSED", "APPROVED", "CLAIMED")
 _RECENT_REQUEST_WINDOW = timedelta(minutes=10)
 """A change that finished before the first poll is still followed up if it was requested within this time."""
+_SELECT_FOLLOW_UP = select(follow_up).where(follow_up.c.change == bindparam("change_id"))
 
 
 class Milestone(StrictModel):
@@ -235,7 +236,7 @@ class FollowUpStore:
         A missing or unreadable row gives empty progress and no symptom.
         """
         with self._store.read() as connection:
-            row = connection.execute(select(follow_up).where(follow_up.c.change == change_id)).first()
+            row = connection.execute(_SELECT_FOLLOW_UP, {"change_id": change_id}).first()
         if row is None:
             return Progress(), None
         try:

@@ -16,8 +16,9 @@ import hashlib
 import json
 from collections.abc import Mapping
 from contextlib import suppress
-from dataclasses import asdict, dataclass, field, replace
+from dataclasses import dataclass, field, fields, is_dataclass, replace
 from datetime import datetime, timedelta
+from functools import lru_cache
 
 from pydantic import JsonValue, TypeAdapter
 
@@ -244,22 +245,28 @@ def parse_and_verify_proposal(document: bytes, expected_digest: str) -> Proposal
     # The row may hold anything. Content that is nested too deeply, out of range or without a canonical form
     # is rejected.
     with suppress(ValueError, OverflowError, RecursionError, BadInput):
-        proposal = _PROPOSAL_ADAPTER.validate_python(json.loads(document))
-        if (
-            hashlib.sha256(document).hexdigest() == expected_digest
-            and proposal.to_canonical_json() == document
-        ):
+        proposal = _parse_proposal(document)
+        if hashlib.sha256(document).hexdigest() == expected_digest and _is_canonical_proposal(document):
             return proposal
     raise PolicyDenied(
         "the proposal is not what its digest names: somebody changed it", rule=DIGEST_MISMATCH_RULE
     )
 
 
+def _parse_proposal(document: bytes) -> Proposal:
+    return _PROPOSAL_ADAPTER.validate_python(json.loads(document))
+
+
+@lru_cache(maxsize=128)
+def _is_canonical_proposal(document: bytes) -> bool:
+    """Return whether these are exactly the bytes that their proposal encodes to. It depends on nothing else."""
+    return _parse_proposal(document).to_canonical_json() == document
+
+
 def convert_dataclass_to_json(instance: ChangeRequest | Proposal) -> dict[str, JsonValue]:
     """Convert a request or proposal to a JSON object. Times are in UTC with microseconds."""
-    fields = asdict(instance, dict_factory=_omit_default_tool)
-    fields.pop("joiners", None)
-    document = {key: _convert_to_json_value(field_value) for key, field_value in fields.items()}
+    document = _convert_fields(instance)
+    document.pop("joiners", None)
     # Earlier releases signed proposals without these fields, and their digests must stay the same.
     for name, default in _OMITTED_DEFAULTS.items():
         if name in document and document[name] == default:
@@ -271,19 +278,26 @@ def convert_dataclass_to_json(instance: ChangeRequest | Proposal) -> dict[str, J
     return document
 
 
-def _omit_default_tool(fields: list[tuple[str, object]]) -> dict[str, object]:
-    """Keep a knowledge source in the form in which earlier releases stored it."""
-    return dict(field for field in fields if field != ("tool", KNOWLEDGE_TOOL))
+def _convert_fields(instance: object) -> dict[str, JsonValue]:
+    if not is_dataclass(instance):
+        raise TypeError(f"{type(instance).__name__} has no place in a proposal")
+    document = {
+        declared_field.name: _convert_to_json_value(getattr(instance, declared_field.name))
+        for declared_field in fields(instance)
+    }
+    if document.get("tool") == KNOWLEDGE_TOOL:
+        del document["tool"]  # Earlier releases stored a knowledge source without it.
+    return document
 
 
 def _convert_to_json_value(value: object) -> JsonValue:
     match value:
+        case str() | int() | float() | None:
+            return value
+        case list() | tuple():
+            return [_convert_to_json_value(element) for element in value]
         case datetime():
             return format_stored_time(value)
         case Mapping():
             return {str(key): _convert_to_json_value(field_value) for key, field_value in value.items()}
-        case list() | tuple():
-            return [_convert_to_json_value(element) for element in value]
-        case str() | int() | float() | bool() | None:
-            return value
-    raise TypeError(f"{type(value).__name__} has no place in a proposal")
+    return _convert_fields(value)

@@ -20,7 +20,7 @@ from datetime import datetime
 from itertools import islice
 
 from pydantic import JsonValue, TypeAdapter
-from sqlalchemy import Connection, Row, Select, insert, select, update
+from sqlalchemy import Connection, Row, Select, bindparam, insert, select, update
 from sqlalchemy.exc import IntegrityError
 
 from interlock.approvals.framework.model import WriteIntent
@@ -56,6 +56,41 @@ WITHDRAW_EVENT = "withdraw"
 LEAVE_EVENT = "leave"
 _PAGE_SIZE = 1_000
 _MAX_CONVERSATION_ID_LENGTH = 64
+
+# Building a statement costs more than running it, so the frequent ones are built once.
+_CHANGE_ID = bindparam("change_id", type_=change.c.id.type)
+_SELECT_CHANGE = select(change).where(change.c.id == _CHANGE_ID)
+_LOCK_CHANGE = _SELECT_CHANGE.with_for_update()
+_SELECT_PAGE = (
+    select(change)
+    .order_by(change.c.requested_at.desc(), change.c.id)
+    .limit(_PAGE_SIZE)
+    .offset(bindparam("offset"))
+)
+_SELECT_PAGE_IN_STATES = _SELECT_PAGE.where(change.c.state.in_(bindparam("states", expanding=True)))
+_SELECT_ENDING = select(change).where(change.c.ending_due_at.is_not(None)).order_by(change.c.ending_due_at)
+_SELECT_DUE = _SELECT_ENDING.where(change.c.ending_due_at <= bindparam("due_by"))
+_SELECT_DECISIONS = select(decision).where(decision.c.change == _CHANGE_ID).order_by(decision.c.id)
+_SELECT_HISTORY = select(change_event).where(change_event.c.change == _CHANGE_ID).order_by(change_event.c.id)
+_SELECT_EVENT_ID = select(change_event.c.id).where(
+    change_event.c.change == _CHANGE_ID, change_event.c.event == bindparam("event")
+)
+_SELECT_OTHER_EXECUTIONS = (
+    select(execution.c.at, execution.c.digest, change.c.proposal)
+    .outerjoin(change, change.c.id == execution.c.change)
+    .where(
+        execution.c.cluster == bindparam("cluster"),
+        execution.c.at > bindparam("since"),
+        execution.c.digest != bindparam("own_digest"),
+    )
+)
+_UPDATE_CHANGE = update(change).where(change.c.id == _CHANGE_ID)
+_UPDATE_CHANGE_IN_STATE = _UPDATE_CHANGE.where(change.c.state == bindparam("expected_state"))
+_INSERT_CHANGE = insert(change)
+_INSERT_DECISION = insert(decision)
+_INSERT_EVENT = insert(change_event)
+_INSERT_EXECUTION = insert(execution)
+_INSERT_OUTBOX_EVENT = insert(outbox)
 
 
 @dataclass(frozen=True)
@@ -138,10 +173,9 @@ class ChangeTransaction:
         Raises TransitionNotAllowed if the event is not allowed in the current state.
         """
         next_state = get_next_state(self.row.state, event)
+        condition = {"change_id": self.row.id, "expected_state": self.row.state}
         update_result = self.connection.execute(
-            update(change)
-            .where(change.c.id == self.row.id, change.c.state == self.row.state)
-            .values(state=next_state, note=note, **columns)
+            _UPDATE_CHANGE_IN_STATE, {**columns, "state": next_state, "note": note, **condition}
         )
         if update_result.rowcount != 1:
             raise TransitionNotAllowed(self.row.state, event)
@@ -178,10 +212,8 @@ class ChangeTransaction:
 
     def has_event(self, event: str) -> bool:
         """Return whether the change's history has this event."""
-        query = select(change_event.c.id).where(
-            change_event.c.change == self.row.id, change_event.c.event == event
-        )
-        return self.connection.execute(query).first() is not None
+        parameters = {"change_id": self.row.id, "event": event}
+        return self.connection.execute(_SELECT_EVENT_ID, parameters).first() is not None
 
     def ensure_notifiers_are_told(self) -> None:
         """Add an event for a change without a conversation, because what has just happened concerns others too."""
@@ -196,7 +228,7 @@ class ChangeTransaction:
 
     def update_columns(self, **columns: JsonValue) -> None:
         """Update columns of the change without a state transition."""
-        self.connection.execute(update(change).where(change.c.id == self.row.id).values(**columns))
+        self.connection.execute(_UPDATE_CHANGE, {**columns, "change_id": self.row.id})
         if isinstance(request := columns.get("request"), dict):
             self.row = replace(self.row, request=request)
 
@@ -238,9 +270,8 @@ class ChangeTransaction:
             # Use a savepoint, because PostgreSQL aborts the whole transaction at its first error.
             with self.connection.begin_nested():
                 self.connection.execute(
-                    insert(decision).values(
-                        **key_columns, body=signed_decision.body, signature=signed_decision.signature
-                    )
+                    _INSERT_DECISION,
+                    {**key_columns, "body": signed_decision.body, "signature": signed_decision.signature},
                 )
         except IntegrityError:
             raise PolicyDenied(
@@ -275,9 +306,13 @@ class ChangeTransaction:
         try:
             with self.connection.begin_nested():
                 self.connection.execute(
-                    insert(execution).values(
-                        digest=self.row.digest, change=self.row.id, cluster=self.row.cluster, at=timestamp
-                    )
+                    _INSERT_EXECUTION,
+                    {
+                        "digest": self.row.digest,
+                        "change": self.row.id,
+                        "cluster": self.row.cluster,
+                        "at": timestamp,
+                    },
                 )
         except IntegrityError:
             raise PolicyDenied("this proposal was executed before", rule="single-use") from None
@@ -307,9 +342,15 @@ class ChangeTransaction:
             },
         )
         self.connection.execute(
-            insert(change_event).values(
-                change=row.id, at=timestamp, event=event, state=state, principal=actor, note=note
-            )
+            _INSERT_EVENT,
+            {
+                "change": row.id,
+                "at": timestamp,
+                "event": event,
+                "state": state,
+                "principal": actor,
+                "note": note,
+            },
         )
 
     def notify_conversations(self, state: State, text: str) -> None:
@@ -326,11 +367,12 @@ class ChangeTransaction:
 
     def _insert_outbox_event(self, conversation: str, event: ProposalEvent) -> None:
         self.connection.execute(
-            insert(outbox).values(
-                conversation=conversation,
-                at=format_stored_time(self._change_store.clock.now()),
-                event=event.model_dump(mode="json"),
-            )
+            _INSERT_OUTBOX_EVENT,
+            {
+                "conversation": conversation,
+                "at": format_stored_time(self._change_store.clock.now()),
+                "event": event.model_dump(mode="json"),
+            },
         )
 
 
@@ -417,27 +459,29 @@ class ChangeStore:
             "break_glass": request.break_glass,
         }
         connection.execute(
-            insert(change).values(
-                id=change_id,
-                state="REQUESTED",
-                cluster=cluster,
-                namespace=namespace,
-                conversation=conversation,
-                requested_at=timestamp,
-                expires_at=format_stored_time(expires_at),
-                request=convert_dataclass_to_json(request),
-                note="",
-            )
+            _INSERT_CHANGE,
+            {
+                "id": change_id,
+                "state": "REQUESTED",
+                "cluster": cluster,
+                "namespace": namespace,
+                "conversation": conversation,
+                "requested_at": timestamp,
+                "expires_at": format_stored_time(expires_at),
+                "request": convert_dataclass_to_json(request),
+                "note": "",
+            },
         )
         connection.execute(
-            insert(change_event).values(
-                change=change_id,
-                at=timestamp,
-                event="request",
-                state="REQUESTED",
-                principal=request.requester,
-                note="",
-            )
+            _INSERT_EVENT,
+            {
+                "change": change_id,
+                "at": timestamp,
+                "event": "request",
+                "state": "REQUESTED",
+                "principal": request.requester,
+                "note": "",
+            },
         )
         return self.audit.append_in(connection, "change.request", audit_fields)
 
@@ -458,12 +502,12 @@ class ChangeStore:
 
     def lock_change_row(self, connection: Connection, change_id: str) -> Row[tuple[object, ...]]:
         """Lock and return the database row of a change. Raises NotFound if the change does not exist."""
-        change_row = connection.execute(
-            select(change).where(change.c.id == change_id).with_for_update()
-        ).first()
-        if change_row is None:
-            raise NotFound(f"there is no change {change_id}", hint="interlock proposals lists them")
-        return change_row
+        return _fetch_change_row(connection, _LOCK_CHANGE, change_id)
+
+    def read_row(self, change_id: str) -> ChangeRow:
+        """Return a change without its decisions. Raises NotFound if the change does not exist."""
+        with self.store.read() as connection:
+            return _parse_change_row(_fetch_change_row(connection, _SELECT_CHANGE, change_id))
 
     def get(self, change_id: str) -> tuple[ChangeRow, list[SignedDecision]]:
         """Return a change and its signed decisions, oldest decision first.
@@ -471,9 +515,7 @@ class ChangeStore:
         Raises NotFound if the change does not exist.
         """
         with self.store.read() as connection:
-            change_row = connection.execute(select(change).where(change.c.id == change_id)).first()
-            if change_row is None:
-                raise NotFound(f"there is no change {change_id}", hint="interlock proposals lists them")
+            change_row = _fetch_change_row(connection, _SELECT_CHANGE, change_id)
             return _parse_change_row(change_row), read_signed_decisions(connection, change_id)
 
     def follow_join(self, change_id: str) -> tuple[ChangeRow, list[SignedDecision]]:
@@ -505,8 +547,7 @@ class ChangeStore:
         An empty `states` selects all changes. Rows that cannot be parsed, or that `accept` rejects, are
         skipped and do not count toward the limit.
         """
-        query = select(change).order_by(change.c.requested_at.desc(), change.c.id)
-        query = query.where(change.c.state.in_(states)) if states else query
+        query = _SELECT_PAGE_IN_STATES if states else _SELECT_PAGE
         query = query.where(change.c.conversation == conversation) if conversation else query
         if before:
             last_time = (
@@ -517,15 +558,16 @@ class ChangeStore:
         with self.store.read() as connection:
             # Read page by page, because invalid rows must not count toward the limit. Anyone who can insert
             # rows can add any number of them.
-            rows = filter(None, map(_try_parse_change_row, _iter_rows_by_page(connection, query)))
+            rows = filter(None, map(_try_parse_change_row, _iter_rows_by_page(connection, query, states)))
             return list(islice(filter(accept, rows), limit))
 
     def list_ending_changes(self, *, due_by: datetime | None = None) -> list[ChangeRow]:
         """Return the changes whose end still needs looking after."""
-        due_at = change.c.ending_due_at
-        condition = due_at <= format_stored_time(due_by) if due_by else due_at.is_not(None)
         with self.store.read() as connection:
-            rows = connection.execute(select(change).where(condition).order_by(due_at))
+            if due_by:
+                rows = connection.execute(_SELECT_DUE, {"due_by": format_stored_time(due_by)})
+            else:
+                rows = connection.execute(_SELECT_ENDING)
             return list(filter(None, map(_try_parse_change_row, rows)))
 
     def list_other_execution_times(
@@ -542,11 +584,10 @@ class ChangeStore:
 
     def read_history(self, change_id: str) -> list[ChangeEvent]:
         """Return the history of a change, oldest event first."""
-        query = select(change_event).where(change_event.c.change == change_id).order_by(change_event.c.id)
         with self.store.read() as connection:
             return [
                 ChangeEvent(row.at, row.event, row.state, row.principal, row.note)
-                for row in connection.execute(query)
+                for row in connection.execute(_SELECT_HISTORY, {"change_id": change_id})
             ]
 
     def read_halt_reason(self) -> str:
@@ -576,12 +617,21 @@ class ChangeStore:
         self.audit.written(record)
 
 
+def _fetch_change_row(
+    connection: Connection, query: Select[tuple[object, ...]], change_id: str
+) -> Row[tuple[object, ...]]:
+    change_row = connection.execute(query, {"change_id": change_id}).first()
+    if change_row is None:
+        raise NotFound(f"there is no change {change_id}", hint="interlock proposals lists them")
+    return change_row
+
+
 def _iter_rows_by_page(
-    connection: Connection, query: Select[tuple[object, ...]]
+    connection: Connection, query: Select[tuple[object, ...]], states: Collection[State]
 ) -> Iterator[Row[tuple[object, ...]]]:
     offset = 0
     while True:
-        rows = connection.execute(query.limit(_PAGE_SIZE).offset(offset)).all()
+        rows = connection.execute(query, {"states": list(states), "offset": offset}).all()
         yield from rows
         if len(rows) < _PAGE_SIZE:
             return
@@ -600,8 +650,8 @@ def _try_parse_change_row(row: Row[tuple[object, ...]]) -> ChangeRow | None:
 
 
 def read_signed_decisions(connection: Connection, change_id: str) -> list[SignedDecision]:
-    query = select(decision).where(decision.c.change == change_id).order_by(decision.c.id)
-    return [SignedDecision(bytes(row.body), row.signature) for row in connection.execute(query)]
+    rows = connection.execute(_SELECT_DECISIONS, {"change_id": change_id})
+    return [SignedDecision(bytes(row.body), row.signature) for row in rows]
 
 
 def _parse_change_row(row: Row[tuple[object, ...]]) -> ChangeRow:
@@ -646,15 +696,8 @@ def _list_execution_times(
     connection: Connection, cluster: str, own_digest: str, since: datetime, counted: CountedChanges
 ) -> list[datetime]:
     """Return a time for each step."""
-    rows = connection.execute(
-        select(execution.c.at, execution.c.digest, change.c.proposal)
-        .outerjoin(change, change.c.id == execution.c.change)
-        .where(
-            execution.c.cluster == cluster,
-            execution.c.at > format_stored_time(since),
-            execution.c.digest != own_digest,
-        )
-    )
+    parameters = {"cluster": cluster, "since": format_stored_time(since), "own_digest": own_digest}
+    rows = connection.execute(_SELECT_OTHER_EXECUTIONS, parameters)
     return [
         parse_time(row.at) for row in rows for _ in range(_count_steps(row.proposal, row.digest, counted))
     ]

@@ -11,7 +11,7 @@ from dataclasses import dataclass, replace
 from datetime import datetime, timedelta
 from typing import Any, Literal
 
-from sqlalchemy import Connection, Row, select
+from sqlalchemy import Connection, Row, bindparam, select
 
 from interlock.approvals.framework.model import ActionArgs, Target
 from interlock.approvals.registry import find_action
@@ -29,6 +29,31 @@ from interlock.core.store.tables import change, change_event, execution
 RECORD_PERIOD = timedelta(hours=24)
 TASK_KIND = "tasks"
 _UNFINISHED_STATES: tuple[State, ...] = ("PROPOSED", "APPROVED", "CLAIMED", "OUTCOME_UNKNOWN")
+
+_SELECT_CANDIDATES = (
+    select(*change.c["id", "state", "digest", "proposal", "card", "outcome", "cancelled_by"], execution.c.at)
+    .outerjoin(execution, execution.c.digest == change.c.digest)
+    .where(
+        change.c.cluster == bindparam("cluster"),
+        change.c.namespace.in_(bindparam("namespaces", expanding=True)),
+        change.c.id != bindparam("change_id"),
+    )
+)
+_IS_RECENT_END = change.c.state.in_(("DENIED", "REVOKED")) & (change.c.expires_at >= bindparam("start"))
+_RECORD_QUERIES = (
+    _SELECT_CANDIDATES.where(
+        execution.c.cluster == bindparam("cluster"), execution.c.at >= bindparam("start")
+    ),
+    _SELECT_CANDIDATES.where(change.c.state.in_(_UNFINISHED_STATES) | _IS_RECENT_END),
+)
+_SELECT_CANCELLATION_EVENTS = (
+    select(change_event)
+    .where(
+        change_event.c.change == bindparam("change_id"),
+        change_event.c.event.in_(("claim", "revoke", WITHDRAW_EVENT)),
+    )
+    .order_by(change_event.c.id)
+)
 
 
 @dataclass(frozen=True)
@@ -98,23 +123,14 @@ def read_target_record(
 ) -> list[RecordEntry]:
     """Return the other changes of these targets, newest first. Unfinished ones count however old they are."""
     targets = {operation.target for operation in operations}
-    cluster = operations[0].target.cluster
     namespaces = {"", *(target.namespace for target in targets)}  # Steps in several namespaces have none.
-    start = format_stored_time(since)
-    columns = change.c["id", "state", "digest", "proposal", "card", "outcome", "cancelled_by"]
-    candidates = (
-        select(*columns, execution.c.at)
-        .outerjoin(execution, execution.c.digest == change.c.digest)
-        .where(change.c.cluster == cluster, change.c.namespace.in_(namespaces), change.c.id != change_id)
-    )
-    is_recent_end = change.c.state.in_(("DENIED", "REVOKED")) & (change.c.expires_at >= start)
-    conditions = (
-        (execution.c.cluster == cluster) & (execution.c.at >= start),
-        change.c.state.in_(_UNFINISHED_STATES) | is_recent_end,
-    )
-    rows = {
-        row.id: row for condition in conditions for row in connection.execute(candidates.where(condition))
+    parameters = {
+        "cluster": operations[0].target.cluster,
+        "namespaces": list(namespaces),
+        "change_id": change_id,
+        "start": format_stored_time(since),
     }
+    rows = {row.id: row for query in _RECORD_QUERIES for row in connection.execute(query, parameters)}
     entries = []
     for row in rows.values():
         # Anyone who can insert rows can store any content.
@@ -165,10 +181,7 @@ def _find_cancellation(
     connection: Connection, row: Row[*tuple[Any, ...]], proposal: Proposal
 ) -> Objection | None:
     """A withdrawal counts from its event, because the change's state follows later."""
-    query = select(change_event).where(
-        change_event.c.change == row.id, change_event.c.event.in_(("claim", "revoke", WITHDRAW_EVENT))
-    )
-    events = connection.execute(query.order_by(change_event.c.id)).all()
+    events = connection.execute(_SELECT_CANCELLATION_EVENTS, {"change_id": row.id}).all()
     person_ids = [row.cancelled_by, *(entry.principal for entry in events if entry.event == WITHDRAW_EVENT)]
     colleague_ids = [person_id for person_id in person_ids if person_id not in (None, proposal.requesters[0])]
     if not colleague_ids:

@@ -11,7 +11,7 @@ from contextlib import suppress
 from datetime import datetime
 
 from pydantic import JsonValue
-from sqlalchemy import Text, cast, select
+from sqlalchemy import Text, bindparam, cast, select
 
 from interlock.approvals.framework.model import BINDING_ARG, UndoRequest, WriteIntent
 from interlock.approvals.framework.undo_binding import bind_undo_request
@@ -25,18 +25,18 @@ from interlock.core.store.tables import change
 
 _INVALID_ROW_ERRORS = (BadInput, NotFound, PolicyDenied, ValueError)
 _MAX_SEARCHED_CHANGES = 200
+_SELECT_NEWEST_OUTCOMES = (
+    select(change.c.id, change.c.outcome)
+    .where(change.c.state.in_(("SUCCEEDED", "FAILED")), change.c.cluster == bindparam("cluster"))
+    .order_by(change.c.requested_at.desc())
+    .limit(_MAX_SEARCHED_CHANGES)
+)
 
 
 def find_undone_change(change_store: ChangeStore, request: ChangeRequest, cluster: str) -> str:
     """Return the id of the newest executed change that a new request takes back, or ''."""
-    query = (
-        select(change.c.id, change.c.outcome)
-        .where(change.c.state.in_(("SUCCEEDED", "FAILED")), change.c.cluster == cluster)
-        .order_by(change.c.requested_at.desc())
-        .limit(_MAX_SEARCHED_CHANGES)
-    )
     with change_store.store.read() as connection:
-        rows = connection.execute(query).all()
+        rows = connection.execute(_SELECT_NEWEST_OUTCOMES, {"cluster": cluster}).all()
     for row in rows:
         has_same_action = view_json(row.outcome).get_text("inverse", "action") == request.action
         if has_same_action and is_undo_of(change_store, request, row.id):
@@ -61,7 +61,7 @@ def list_undo_chain(change_store: ChangeStore, row: ChangeRow) -> list[str]:
     while (undo_id := _find_finished_undo(change_store, row)) and undo_id not in undo_ids:
         undo_ids.append(undo_id)
         try:
-            row, _ = change_store.get(undo_id)
+            row = change_store.read_row(undo_id)
         except _INVALID_ROW_ERRORS:
             break
     return undo_ids
@@ -87,7 +87,7 @@ def _find_finished_undo(change_store: ChangeStore, row: ChangeRow) -> str:
 
 def is_undo_of(change_store: ChangeStore, request: ChangeRequest, change_id: str) -> bool:
     with suppress(*_INVALID_ROW_ERRORS):
-        row, _ = change_store.get(change_id)
+        row = change_store.read_row(change_id)
         undo = load_bound_undo_request(row, parse_write_intent(row.intent))
         if undo.action == request.action and (row.outcome or {}).get("changed"):
             parse_args = find_action(request.action).parse_args

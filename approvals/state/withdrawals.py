@@ -32,6 +32,11 @@ _NOTE_BY_HOLD_EVENT = {
     READ_EVENT: "a requester's later message was read",
     RELEASE_EVENT: "a requester released the hold",
 }
+_SELECT_OPEN_WITHDRAWALS = (
+    select(change_event.c.change, change_event.c.note)
+    .join(change, change.c.id == change_event.c.change)
+    .where(change.c.state.in_(OPEN_STATES), change_event.c.event == WITHDRAW_EVENT)
+)
 
 
 def record_withdrawal(
@@ -119,13 +124,8 @@ def _record_event(
 
 def revoke_withdrawn_changes(change_store: ChangeStore) -> int:
     """Close the open changes that were withdrawn, and return their number. The chat's role cannot do this."""
-    query = (
-        select(change_event.c.change, change_event.c.note)
-        .join(change, change.c.id == change_event.c.change)
-        .where(change.c.state.in_(OPEN_STATES), change_event.c.event == WITHDRAW_EVENT)
-    )
     with change_store.store.read() as connection:
-        withdrawals = connection.execute(query).all()
+        withdrawals = connection.execute(_SELECT_OPEN_WITHDRAWALS).all()
     revoked_count = 0
     for change_id, note in withdrawals:
         # ValueError: the row is invalid, and must not hold up the others.

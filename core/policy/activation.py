@@ -29,6 +29,7 @@ from interlock.core.store.tables import policy_version
 
 REQUIRED_SIGNATURES = 2
 _MAX_LISTED_WIDENINGS = 3
+_SELECT_NEWEST_VERSION = select(policy_version).order_by(policy_version.c.id.desc()).limit(1)
 
 
 def activate_policy_bundle(
@@ -82,7 +83,7 @@ def activate_policy_bundle(
 def load_active_bundle(store: Store) -> Bundle | None:
     """Return the most recently activated bundle, or None if none has been activated."""
     with store.read() as connection:
-        row = connection.execute(select(policy_version).order_by(policy_version.c.id.desc()).limit(1)).first()
+        row = connection.execute(_SELECT_NEWEST_VERSION).first()
     return _parse_stored_bundle(row.digest, row.body) if row else None
 
 

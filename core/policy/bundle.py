@@ -144,11 +144,9 @@ def read_cedar_schema() -> str:
 
 
 def _parse_cedar_policy(file: Path, statement: CedarStatement) -> tuple[str, Mapping[str, JsonValue]]:
-    import cedarpy
-
     location = f"{file}:{statement.line}"
     try:
-        policy_set = json.loads(cedarpy.policies_to_json_str(statement.text))
+        policy_set = json.loads(_convert_statement_to_json(statement.text))
     except ValueError as error:
         raise BadInput(f"{location}: {error}") from None
     if policy_set["templates"] or len(policy_set["staticPolicies"]) != 1:
@@ -163,6 +161,13 @@ def _parse_cedar_policy(file: Path, statement: CedarStatement) -> tuple[str, Map
             f"{location}: {name}: {error_message}", hint="interlock policy check --schema shows what there is"
         )
     return name, policy
+
+
+@lru_cache(maxsize=512)
+def _convert_statement_to_json(statement_text: str) -> str:
+    import cedarpy
+
+    return cedarpy.policies_to_json_str(statement_text)
 
 
 @lru_cache(maxsize=512)

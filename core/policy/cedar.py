@@ -11,7 +11,7 @@ import json
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from functools import cache, cached_property, lru_cache
-from typing import TYPE_CHECKING, Protocol
+from typing import TYPE_CHECKING, NamedTuple, Protocol
 
 from pydantic import JsonValue
 
@@ -60,6 +60,18 @@ class BundleGroups:
         return frozenset(name for name, members in self._members.items() if principal in members)
 
 
+class _CedarRequest(NamedTuple):
+    """All that a bundle's decision depends on. The groups are looked up for each request, so none can go stale."""
+
+    principal_type: str
+    principal_id: str
+    groups: frozenset[str]
+    act: Act
+    resource_type: str
+    resource_id: str
+    context: tuple[tuple[str, str], ...]
+
+
 class CedarPolicy:
     """The policy that enforces a bundle."""
 
@@ -70,10 +82,11 @@ class CedarPolicy:
         self._directory = directory or BundleGroups(bundle)
         self._cedar = cedarpy
         self._schema = _parse_cedar_schema()
-        self._policies = cedarpy.PolicySet.from_str(bundle.text)
+        self._policies = _parse_cedar_policies(bundle.text)
         self._system_entities = _build_system_entities(bundle)
         self.by_namespace = '"attr": "namespace"' in json.dumps(dict(bundle.policies))
         self._get_cached_entities = lru_cache(maxsize=1024)(self._build_cedar_entities)
+        self._get_cached_decision = lru_cache(maxsize=1024)(self._evaluate_policies)
 
     def rule(self, principal: Principal, ask: AuthzRequest) -> AuthzDecision:
         """Decide on a request by evaluating the Cedar policies.
@@ -85,18 +98,28 @@ class CedarPolicy:
             return self._authorize_in_every_namespace(principal, ask)
         if not principal.id:
             return AuthzDecision(allowed=False, rule="no-identity", version=self.bundle.digest)
-        principal_uid = {
-            "type": f"Interlock::{'Person' if principal.kind == 'person' else 'Service'}",
-            "id": principal.id,
-        }
-        groups = self._get_groups_for_act(principal, ask.act)
+        return self._get_cached_decision(
+            _CedarRequest(
+                principal_type=f"Interlock::{'Person' if principal.kind == 'person' else 'Service'}",
+                principal_id=principal.id,
+                groups=self._get_groups_for_act(principal, ask.act),
+                act=ask.act,
+                resource_type=f"Interlock::{ask.kind}",
+                resource_id=ask.resource,
+                context=tuple(_build_cedar_context(principal, ask).items()),
+            )
+        )
+
+    def _evaluate_policies(self, cedar_request: _CedarRequest) -> AuthzDecision:
         request = {
-            "principal": principal_uid,
-            "action": {"type": "Interlock::Action", "id": ask.act},
-            "resource": {"type": f"Interlock::{ask.kind}", "id": ask.resource},
-            "context": _build_cedar_context(principal, ask),
+            "principal": {"type": cedar_request.principal_type, "id": cedar_request.principal_id},
+            "action": {"type": "Interlock::Action", "id": cedar_request.act},
+            "resource": {"type": cedar_request.resource_type, "id": cedar_request.resource_id},
+            "context": dict(cedar_request.context),
         }
-        entities = self._get_cached_entities(principal_uid["type"], principal.id, groups)
+        entities = self._get_cached_entities(
+            cedar_request.principal_type, cedar_request.principal_id, cedar_request.groups
+        )
         cedar_response = self._cedar.is_authorized(request, self._policies, entities)
         if cedar_response.diagnostics.errors:
             # Cedar skips a policy that fails to evaluate, and a skipped forbid could allow a forbidden
@@ -228,6 +251,13 @@ def _build_system_entities(bundle: Bundle) -> list[JsonValue]:
         for (kind, system), parent_environments in parents.items()
     ]
     return environments + systems
+
+
+@lru_cache(maxsize=8)
+def _parse_cedar_policies(text: str) -> cedarpy.PolicySet:
+    import cedarpy
+
+    return cedarpy.PolicySet.from_str(text)
 
 
 @cache

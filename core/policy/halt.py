@@ -20,6 +20,9 @@ from interlock.core.store.tables import halt
 DEFAULT_HALT_REASON = "no reason is given"
 HALT_RULE = "halt"
 """The rule name in refusals that a halt causes."""
+_SELECT_ACTIVE_HALT = (
+    select(halt.c.reason).where(halt.c.lifted_at.is_(None)).order_by(halt.c.id.desc()).limit(1)
+)
 
 
 class HaltedPolicy:
@@ -62,8 +65,7 @@ def read_halt_reason(store: Store) -> str:
 
 def read_halt_reason_in_transaction(connection: Connection) -> str:
     """Return the reason for the active halt as the caller's transaction sees it, or '' if there is none."""
-    query = select(halt.c.reason).where(halt.c.lifted_at.is_(None)).order_by(halt.c.id.desc()).limit(1)
-    row = connection.execute(query).first()
+    row = connection.execute(_SELECT_ACTIVE_HALT).first()
     return (row.reason or DEFAULT_HALT_REASON) if row else ""
 
 

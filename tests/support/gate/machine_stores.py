@@ -9,6 +9,7 @@ from collections.abc import Callable
 from pathlib import Path
 
 from interlock.core.store import open_store
+from tests.support.database.migrated import database_bytes
 from tests.support.database.postgres import Postgres
 from tests.support.gate.machine_stage import Hooked
 
@@ -18,12 +19,10 @@ Opener = Callable[[], tuple[Hooked, Path, Callable[[], None]]]
 def on_sqlite(home: Path) -> Opener:
     """Databases in files under `home`."""
     home.mkdir(exist_ok=True)
-    template = home / "template.db"
-    open_store(f"sqlite:///{template}").close()
 
     def opened() -> tuple[Hooked, Path, Callable[[], None]]:
         folder = Path(tempfile.mkdtemp(dir=home))
-        shutil.copy(template, folder / "own.db")
+        (folder / "own.db").write_bytes(database_bytes())
         store = Hooked(open_store(f"sqlite:///{folder / 'own.db'}").engine)
 
         def close() -> None:
