@@ -25,18 +25,14 @@ _PROBE = LaunchSpec("the sandbox", ["/usr/bin/true"], SANDBOX_ENVIRONMENT, None,
 
 def find_bubblewrap_problem() -> str:
     """Return the reason why bubblewrap cannot set up a sandbox here, or '' if it can."""
-    return _probe_sandbox_support(_find_programs())
+    return probe_sandbox_support(find_bubblewrap_programs())
 
 
-def run_with_bubblewrap(spec: LaunchSpec, sandbox: Sandbox) -> Finished:
-    return _run_with_programs(_find_programs(), spec, sandbox)
-
-
-def _find_programs() -> SandboxPrograms:
+def find_bubblewrap_programs() -> SandboxPrograms:
     return find_sandbox_programs(os.environ.get("PATH", os.defpath))
 
 
-def _run_with_programs(tools: SandboxPrograms, spec: LaunchSpec, sandbox: Sandbox) -> Finished:
+def run_with_bubblewrap(tools: SandboxPrograms, spec: LaunchSpec, sandbox: Sandbox) -> Finished:
     with ExitStack() as stack:
         if sandbox.proxy:
             proxy_gateway = stack.enter_context(
@@ -55,14 +51,14 @@ def _run_with_programs(tools: SandboxPrograms, spec: LaunchSpec, sandbox: Sandbo
 
 
 @cache
-def _probe_sandbox_support(tools: SandboxPrograms) -> str:
+def probe_sandbox_support(tools: SandboxPrograms) -> str:
     """Try to set up a sandbox. Return the reason for the failure, or '' if it works."""
     if not tools.bwrap:
         return "bubblewrap is not installed"
     if not (tools.prlimit and tools.setpriv):
         return "prlimit or setpriv is not installed"
     try:
-        finished = _run_with_programs(tools, _PROBE, Sandbox())
+        finished = run_with_bubblewrap(tools, _PROBE, Sandbox())
     except InterlockError as error:
         return error.message
     if finished.code == 0:

@@ -6,7 +6,6 @@ The process inherits one socket and no variable. Where it cannot be confined, it
 
 from __future__ import annotations
 
-import logging
 import signal
 import sys
 import sysconfig
@@ -25,7 +24,9 @@ _MAX_ADDRESS_BYTES = 8_000_000_000
 _MAX_USED_BYTES = 2_000_000_000
 # The folder above the package is not readable, so it cannot be in `sys.path`.
 _LOAD_PACKAGE_SCRIPT = """
-import importlib.util, os, sys
+import gc, importlib.util, os, sys
+gc.set_threshold(50_000)  # imports create many objects, and hardly any garbage
+os.environ["PYDANTIC_DISABLE_PLUGINS"] = "1"  # the search for them reads a file of every installed package
 os.environ["OPENBLAS_NUM_THREADS"] = "1"  # libraries import NumPy, whose threads each reserve memory
 sys.path += sys.argv[2:]
 spec = importlib.util.spec_from_file_location("interlock", sys.argv[1] + "/__init__.py")
@@ -43,6 +44,8 @@ def run_answering_process(descriptor: int, seconds: float = MAX_SECONDS) -> None
     """Run a process that answers one call on this socket. Raises InterlockError if it fails or passes a limit."""
     sandbox = None
     if problem := find_confinement_problem():
+        import logging  # each child imports this module, and logs nothing
+
         logging.getLogger(__name__).warning("files are parsed without a sandbox: %s", problem)
     else:
         sandbox = build_python_sandbox()

@@ -4,7 +4,7 @@ Threat: a program with credentials leaks what it reads, or queries this network 
 for more.
 
 Mechanism: the sandbox keeps its own isolated network. Before the program starts, a listening socket in that
-network is passed to us, and `connect_proxy` serves it.
+network is passed to us, and `proxy_server` serves it.
 
 Guarantee: nothing else is reachable from the sandbox, and the exit closes as soon as the program or this
 process ends.
@@ -12,7 +12,6 @@ process ends.
 
 from __future__ import annotations
 
-import asyncio
 import contextlib
 import socket
 import sys
@@ -98,11 +97,11 @@ def serve_proxy_on_socket_file(proxy: ConnectProxy, path: str) -> Iterator[None]
 
 @contextmanager
 def _serve_proxy(proxy: ConnectProxy, listener: socket.socket) -> Iterator[None]:
+    from interlock.core.process.proxy_server import run_proxy
+
     end_receiver, end_sender = socket.socketpair()
     with end_receiver:
-        thread = threading.Thread(
-            target=asyncio.run, args=(proxy.serve(listener, end_receiver),), daemon=True
-        )
+        thread = threading.Thread(target=run_proxy, args=(proxy, listener, end_receiver), daemon=True)
         thread.start()
         try:
             yield
@@ -116,7 +115,9 @@ def _is_system_path(path: Path) -> bool:
 
 
 def _serve_proxy_on_received_socket(proxy: ConnectProxy, channel: socket.socket) -> None:
+    from interlock.core.process.proxy_server import run_proxy
+
     _, received_fds, _, _ = socket.recv_fds(channel, 1, 1)
     if received_fds:
         with socket.socket(fileno=received_fds[0]) as listener:
-            asyncio.run(proxy.serve(listener, channel))
+            run_proxy(proxy, listener, channel)

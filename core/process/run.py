@@ -20,7 +20,9 @@ from pathlib import Path
 from interlock.core.errors import InterlockError, PolicyDenied
 from interlock.core.process.bubblewrap import (
     find_bubblewrap_problem,
+    find_bubblewrap_programs,
     get_first_stderr_line,
+    probe_sandbox_support,
     run_with_bubblewrap,
 )
 from interlock.core.process.landlock import run_with_landlock
@@ -104,7 +106,10 @@ def sandbox_problem(*, only_reads: bool = False) -> str:
     """
     if seatbelt_program := find_seatbelt_program():
         return find_seatbelt_problem(seatbelt_program)
-    bubblewrap_problem = find_bubblewrap_problem()
+    return _find_linux_problem(find_bubblewrap_problem(), only_reads=only_reads)
+
+
+def _find_linux_problem(bubblewrap_problem: str, *, only_reads: bool) -> str:
     if bubblewrap_problem and (landlock_problem := find_landlock_problem(only_reads=only_reads)):
         return f"{bubblewrap_problem}, and {landlock_problem}"
     return ""
@@ -118,13 +123,16 @@ def describe_confinement() -> str:
 
 
 def _run_confined(spec: LaunchSpec, sandbox: Sandbox) -> Finished:
-    if problem := sandbox_problem(only_reads=sandbox.only_reads):
-        raise _build_sandbox_unavailable_error(problem)
     if seatbelt_program := find_seatbelt_program():
+        if problem := find_seatbelt_problem(seatbelt_program):
+            raise _build_sandbox_unavailable_error(problem)
         return run_with_seatbelt(seatbelt_program, spec, sandbox)
-    if find_bubblewrap_problem():
+    programs = find_bubblewrap_programs()
+    if bubblewrap_problem := probe_sandbox_support(programs):
+        if problem := _find_linux_problem(bubblewrap_problem, only_reads=sandbox.only_reads):
+            raise _build_sandbox_unavailable_error(problem)
         return run_with_landlock(spec, sandbox)
-    finished = run_with_bubblewrap(spec, sandbox)
+    finished = run_with_bubblewrap(programs, spec, sandbox)
     if finished.code != 0 and finished.err.startswith(b"bwrap: "):
         raise _build_sandbox_unavailable_error(get_first_stderr_line(finished))
     return finished

@@ -222,12 +222,8 @@ def _build_read_only_mount_args(paths: Sequence[Path]) -> list[str]:
             )
     # Mount parents first, because a later mount hides everything under it.
     sorted_paths = sorted(dict.fromkeys(paths), key=lambda path: len(path.parts))
-    parent_dirs = {
-        parent
-        for path in sorted_paths
-        for parent in path.parents
-        if not _is_under_mounted_folder(parent, sorted_paths)
-    }
+    all_parents = {parent for path in sorted_paths for parent in path.parents}
+    parent_dirs = {parent for parent in all_parents if not _is_under_mounted_folder(parent, sorted_paths)}
     mount_points = sorted(map(str, parent_dirs - {Path("/"), Path("/tmp")}))  # noqa: S108 - its own
     # By default, bubblewrap creates the parents of a bound folder so that only their owner can enter them.
     return [
@@ -242,7 +238,10 @@ def _is_world_readable(path: Path) -> bool:
 
 
 def _is_under_mounted_folder(path: Path, folders: Sequence[Path]) -> bool:
-    return str(path).startswith("/usr") or any(path == folder or folder in path.parents for folder in folders)
+    parts = path.parts
+    return str(path).startswith("/usr") or any(
+        parts[: len(folder.parts)] == folder.parts for folder in folders
+    )
 
 
 def _build_file_override_args(sandbox: Sandbox, stack: ExitStack) -> tuple[list[str], tuple[int, ...]]:
