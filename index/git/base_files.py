@@ -125,7 +125,7 @@ class BaseFiles:
             tip = replace(self.base, is_at_tip=True).find_commit(self._git)
         except UnknownBase:  # `locate_path` refuses each tracked file then
             return False
-        return tip != self.base.find_commit(self._git)
+        return tip != self._base_commit
 
     def is_plain_folder(self, path: Path) -> bool:
         """Return whether the path is a folder that does not take the place of a file of the base."""
@@ -209,8 +209,12 @@ class BaseFiles:
         return git
 
     @cached_property
+    def _base_commit(self) -> str:
+        return self.base.find_commit(self._git)
+
+    @cached_property
     def _base_entries(self) -> dict[Path, TreeEntry]:
-        return _list_entries(self._git, self.base.find_commit(self._git))
+        return _list_entries(self._git, self._base_commit)
 
     @cached_property
     def _head_entries(self) -> dict[Path, TreeEntry]:

@@ -16,6 +16,7 @@ import hashlib
 import re
 from collections.abc import Mapping
 from dataclasses import dataclass
+from functools import cached_property
 from pathlib import Path
 from typing import TYPE_CHECKING
 
@@ -67,6 +68,11 @@ class Repository:
     common_dir: Path
     root: Path
     commit: str
+
+    @cached_property
+    def small_blobs(self) -> dict[str, bytes]:
+        """Some of the blobs that were read through this object, by their names. A blob never changes."""
+        return {}
 
     def inside(self, path: Path) -> str:
         """Return `path` relative to the repository's root, or '' for the root itself.

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import re
 import secrets
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from datetime import UTC, datetime
 
@@ -16,6 +16,8 @@ from interlock.index.git.fetch_time import add_fetch_time
 from interlock.index.git.repository import BorrowedObjects, Repository
 
 _MAX_LISTING_BYTES = 64_000_000
+_MAX_KEPT_BLOBS = 250
+_MAX_KEPT_BLOB_BYTES = 16_000
 _REVISION_PATTERN = re.compile(r"\w[\w./~^-]{0,199}")
 _BLAME_HEADER_PATTERN = re.compile(r"(?m)^([0-9a-f]{40,64}) \d+ (\d+) (\d+)$")
 _RAW_OPTIONS = ("--raw", "-z", "--no-abbrev", "--no-ext-diff", "--no-textconv", "--no-color")
@@ -55,7 +57,8 @@ def resolve_revision(repository: Repository, name: str) -> str:
     pinned_name = re.sub(r"^HEAD\b", repository.commit, name)
     try:
         sha = repository.read("rev-parse", "--verify", f"{pinned_name}^{{commit}}").decode().strip()
-        repository.read("merge-base", "--is-ancestor", sha, repository.commit)
+        if sha != repository.commit:
+            repository.read("merge-base", "--is-ancestor", sha, repository.commit)
     except BorrowedObjects:
         raise
     except NotServed:
@@ -75,6 +78,8 @@ def find_merge_base(repository: Repository, name: str, commit: str) -> str:
     if not _REVISION_PATTERN.fullmatch(name) or ".." in name:
         raise BadInput(f"{name!r} is not a branch, a tag or a commit id", hint="examples: main, HEAD~2")
     pinned_name = re.sub(r"^HEAD\b", repository.commit, name)
+    if pinned_name == commit == repository.commit:
+        return commit
     try:
         return (
             repository.read("merge-base", _qualify_branch_name(repository, pinned_name), commit)
@@ -249,7 +254,25 @@ def list_later_changes(repository: Repository, commit: str, tips: Sequence[str])
 
 def read_blobs(repository: Repository, names: Sequence[str], max_bytes: int) -> dict[str, bytes]:
     """Return the content of each blob that exists and has at most `max_bytes`."""
-    sizes = {name: size for name, size in read_blob_sizes(repository, names).items() if size <= max_bytes}
+    known_blobs = repository.small_blobs
+    sizes = {name: len(known_blobs[name]) for name in names if name in known_blobs}
+    sizes |= read_blob_sizes(repository, [name for name in names if name not in sizes])
+    return read_listed_blobs(
+        repository, {name: sizes[name] for name in names if name in sizes and sizes[name] <= max_bytes}
+    )
+
+
+def read_listed_blobs(repository: Repository, sizes: Mapping[str, int]) -> dict[str, bytes]:
+    """Return the content of blobs whose sizes Git has listed."""
+    known_blobs = repository.small_blobs
+    new_blobs = _fetch_blobs(repository, {name: sizes[name] for name in sizes if name not in known_blobs})
+    for name, content in new_blobs.items():
+        if len(content) <= _MAX_KEPT_BLOB_BYTES and len(known_blobs) < _MAX_KEPT_BLOBS:
+            known_blobs[name] = content
+    return {name: new_blobs[name] if name in new_blobs else known_blobs[name] for name in sizes}
+
+
+def _fetch_blobs(repository: Repository, sizes: Mapping[str, int]) -> dict[str, bytes]:
     if not sizes:
         return {}
     request = "\n".join(sizes).encode() + b"\n"

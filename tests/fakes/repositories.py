@@ -7,6 +7,8 @@ import subprocess
 from dataclasses import dataclass
 from pathlib import Path
 
+from tests.support.git_files import NO_MAINTENANCE
+
 
 @dataclass(frozen=True)
 class Repo:
@@ -26,7 +28,12 @@ class Repo:
             **{f"GIT_{role}_DATE": f"2026-03-{day:02}T10:00:00+02:00" for role in who},
         }
         done = subprocess.run(
-            ["git", *args], cwd=self.path, env=env, capture_output=True, text=True, check=check
+            ["git", *NO_MAINTENANCE, *args],
+            cwd=self.path,
+            env=env,
+            capture_output=True,
+            text=True,
+            check=check,
         )
         return done.stdout.strip()
 

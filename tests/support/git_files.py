@@ -4,10 +4,13 @@ from __future__ import annotations
 
 import subprocess
 
+NO_MAINTENANCE = ("-c", "maintenance.auto=false")
+"""Git would otherwise start another program after each commit."""
+
 
 def run_git(folder, *args, stdin=""):
     identity = ("-c", "user.name=test", "-c", "user.email=test@example.com")
-    subprocess.run(["git", "-C", folder, *identity, *args], input=stdin.encode(), check=True)
+    subprocess.run(["git", "-C", folder, *identity, *NO_MAINTENANCE, *args], input=stdin.encode(), check=True)
 
 
 def commit_files(folder, files, message="Change files"):
@@ -18,7 +21,8 @@ def commit_files(folder, files, message="Change files"):
             (folder / path).unlink()
         else:
             (folder / path).write_bytes(content if isinstance(content, bytes) else content.encode())
-    run_git(folder, "init", "-q", "-b", "main")
+    if not (folder / ".git/HEAD").exists():
+        run_git(folder, "init", "-q", "-b", "main")
     run_git(folder, "add", "-A")
     run_git(folder, "commit", "-q", "-m", message)
 

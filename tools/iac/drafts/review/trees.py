@@ -26,7 +26,7 @@ from interlock.index.git import Repository
 from interlock.index.git.clean_files import collect_clean_paths
 from interlock.index.git.clone import MAX_FILE_BYTES, MAX_FILES
 from interlock.index.git.forge_links import find_local_clone
-from interlock.index.git.revisions import read_blobs
+from interlock.index.git.revisions import read_listed_blobs
 from interlock.index.git.submodules import SUBMODULE_MODE, list_submodules, open_submodule
 from interlock.index.git.tree_entries import TreeEntry, list_tree_entries
 from interlock.index.ignored_paths import IgnoredPaths
@@ -182,8 +182,8 @@ def _read_commit(
         and entry.size <= MAX_FILE_BYTES
     }
     require_small_tree(len(shared_entries), sum(entry.size or 0 for entry in shared_entries.values()))
-    new_blobs = {entry.blob for entry in shared_entries.values()} - contents.keys()
-    contents |= read_blobs(git, sorted(new_blobs), MAX_FILE_BYTES)
+    sizes = {entry.blob: entry.size or 0 for entry in shared_entries.values() if entry.blob not in contents}
+    contents |= read_listed_blobs(git, sizes)
     all_submodules = move_missing_paths(list_submodules(git, own_entries), new_folder=folder)
     submodules = tuple(entry for entry in all_submodules if not repository.is_hidden(entry.path))
     tree = _Tree({}, {}, {}, submodules)
