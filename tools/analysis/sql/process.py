@@ -16,7 +16,7 @@ import time
 from collections.abc import Iterator
 from contextlib import contextmanager, suppress
 from dataclasses import replace
-from functools import cache, wraps
+from functools import cache, partial, wraps
 
 from interlock.core.cancellation import BackgroundCall, raise_if_stopped
 from interlock.core.errors import InterlockError, NotServed
@@ -81,18 +81,24 @@ def can_run_engine() -> bool:
     return not find_confinement_problem()
 
 
-def run_engine(open_table: Handler, read_tables: Handler, **arguments: object) -> EngineAnswer:
+def run_engine(
+    open_table: Handler, read_tables: Handler, max_cpu_seconds: float = MAX_CPU_SECONDS, **arguments: object
+) -> EngineAnswer:
     """Run a query. Each table is opened and read once, even if the engine starts again."""
     if problem := find_confinement_problem():
         raise NotServed(f"SQL runs only in a sandbox: {problem}", hint="`interlock doctor` names the remedy")
     hint = "check the conditions of the query's joins, or read fewer columns, namespaces or minutes"
-    caller = ConfinedCaller(_run_confined_process, failure_hint=hint)
+    caller = ConfinedCaller(
+        partial(_run_confined_process, max_cpu_seconds=max_cpu_seconds), failure_hint=hint
+    )
     reads = _QueryReads()
     handlers = [reads.wrap_handler(open_table, is_last=False), reads.wrap_handler(read_tables, is_last=True)]
     try:
         while True:
             with suppress(_EngineNeeded), _ENGINES.hold_place():
-                return caller.call_function(_ENGINE_FUNCTION, EngineAnswer, handlers, **arguments)
+                return caller.call_function(
+                    _ENGINE_FUNCTION, EngineAnswer, handlers, max_cpu_seconds=max_cpu_seconds, **arguments
+                )
             reads.finish_calls()
     except InterlockError as error:
         raise reads.error or error from None
@@ -141,9 +147,9 @@ class _QueryReads:
             raise
 
 
-def _run_confined_process(descriptor: int) -> None:
+def _run_confined_process(descriptor: int, max_cpu_seconds: float) -> None:
     sandbox = replace(build_python_sandbox(), used_memory=MAX_PROCESS_BYTES)
     finished = run_python(ANSWER_SCRIPT.format(descriptor=descriptor), sandbox, (descriptor,))
     if abs(finished.code) % 128 in (signal.SIGPROF, signal.SIGALRM):
-        raise InterlockError(f"a query may compute for {MAX_CPU_SECONDS} seconds")
+        raise InterlockError(f"a query may compute for {max_cpu_seconds:g} seconds")
     raise_if_failed(finished)

@@ -8,6 +8,9 @@ import pytest
 
 from interlock.core.errors import BadInput
 from interlock.core.process.confined_python import build_python_sandbox, run_python
+from interlock.tools.analysis.sql.messages import Scan
+from interlock.tools.analysis.sql.process import run_engine
+from tests.fakes.replays import NOW
 from tests.tools.analysis.sql.conftest import call_sql, select_rows
 
 pytestmark = pytest.mark.system
@@ -65,15 +68,22 @@ def test_a_query_reaches_nothing_outside(confinement, outside, runtime, query):
     assert "salary" not in caught.value.format_with_hint()
 
 
-@pytest.mark.parametrize(
-    ("query", "limit"),
-    [
-        ("SELECT sum(hash(a.range + b.range)) FROM range(1000000) a, range(1000000) b", "10 seconds"),
-        ("SELECT list(range) FROM range(10000000000)", "MB"),
-        ("SELECT length(repeat(name, 500000000)) FROM pods", "MB"),
-    ],
-)
-def test_a_runaway_query_is_refused_and_the_next_one_runs(confinement, runtime, query, limit):
-    with pytest.raises(BadInput, match=limit):
-        call_sql(runtime, query)
+def open_table():
+    raise AssertionError("the query names no table")
+
+
+def read_tables(scans: dict[str, Scan]):
+    return {}
+
+
+def test_a_runaway_query_is_refused_and_the_next_one_runs(confinement, runtime):
+    endless_query = "SELECT sum(hash(a.range + b.range)) FROM range(1000000) a, range(1000000) b"
+    with pytest.raises(BadInput, match=r"may compute for 0\.3 seconds"):
+        run_engine(open_table, read_tables, 0.3, query=endless_query, now=NOW.isoformat(), asked_numbers=[])
+    for query in (
+        "SELECT list(range) FROM range(10000000000)",
+        "SELECT length(repeat(name, 500000000)) FROM pods",
+    ):
+        with pytest.raises(BadInput, match="MB"):
+            call_sql(runtime, query)
     assert select_rows(runtime, "SELECT count(*) FROM pods") == [(3,)]

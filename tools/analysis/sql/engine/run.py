@@ -83,7 +83,7 @@ _LOCAL_TIME_PATTERN = re.compile(r"""(?i)\btimezone"?\((?!'UTC')""")
 _ColumnType = Literal["number", "time", "boolean", "text"]
 
 
-def run_query(query: str, now: str, asked_numbers: list[float]) -> EngineAnswer:
+def run_query(query: str, now: str, asked_numbers: list[float], max_cpu_seconds: float) -> EngineAnswer:
     os.environ.update(MACHINE_SIZE)
     connection = duckdb.connect(config=_CONFIG)
     connection.execute(_SET_UP.format(now=now))
@@ -104,7 +104,7 @@ def run_query(query: str, now: str, asked_numbers: list[float]) -> EngineAnswer:
             schemas[name] = replace(schema, types=schema.types | chosen_types, untyped_cells=None)
             connection.execute(f"CREATE TABLE {_format_table(name, schemas[name])}")
         select = format_select(connection, tree)
-        _start_time_limit()
+        _start_time_limit(max_cpu_seconds)
         column_names = connection.sql(select).columns
         spans_clusters = "cluster" in list_column_names(tree)
         scans = plan_scans(connection, select, schemas)
@@ -114,8 +114,8 @@ def run_query(query: str, now: str, asked_numbers: list[float]) -> EngineAnswer:
             delete = f"DELETE FROM {quote_name(f'{name} rows')} WHERE rowid IN (SELECT unnest(?))"
             connection.execute(delete, [sorted(totals[name])])
         connection.execute("SET lock_configuration = true")
-        _start_time_limit()
-        notes, absent_values = _check_query(connection, tree, filled_tables)
+        _start_time_limit(max_cpu_seconds)
+        notes, absent_values = _check_query(connection, tree, filled_tables, max_cpu_seconds)
         for name, types in filled_tables.items():
             read_conversions = {
                 column: conversions[name][column] for column in types if column in conversions[name]
@@ -126,7 +126,7 @@ def run_query(query: str, now: str, asked_numbers: list[float]) -> EngineAnswer:
         notes[:0] = total_notes
         tracer = ConstantTracer(schemas.values(), asked_numbers)
         constants = tracer.trace_columns(tree["statements"][0]["node"], column_names)
-        _start_time_limit()
+        _start_time_limit(max_cpu_seconds)
         return replace(_fetch_answer(connection, select, constants), notes=notes, absent_values=absent_values)
     except duckdb.OutOfMemoryException, MemoryError:
         raise BadInput(
@@ -147,22 +147,25 @@ def run_query(query: str, now: str, asked_numbers: list[float]) -> EngineAnswer:
 
 
 def _check_query(
-    connection: duckdb.DuckDBPyConnection, tree: Node, tables: Mapping[str, Mapping[str, str]]
+    connection: duckdb.DuckDBPyConnection,
+    tree: Node,
+    tables: Mapping[str, Mapping[str, str]],
+    max_cpu_seconds: float,
 ) -> tuple[list[str], list[str]]:
     """Return the notes, and the texts of the query that no row has."""
     finder = MissFinder(connection, tables)
     notes_by_value = finder.check_query(tree)
-    _start_time_limit()
+    _start_time_limit(max_cpu_seconds)
     notes_by_value = dict(iter_unmet_conditions(connection, tree, tables)) | notes_by_value
     # The readers of an answer do not see the query, so a note about its own texts is for its author.
     notes = [*iter_empty_cell_notes(connection, tree, tables), *map(mark_as_advice, notes_by_value.values())]
-    _start_time_limit()
+    _start_time_limit(max_cpu_seconds)
     return [*notes, *map(mark_as_advice, finder.iter_hidden_value_notes(tree))], list(notes_by_value)
 
 
-def _start_time_limit() -> None:
+def _start_time_limit(max_cpu_seconds: float) -> None:
     """Let the kernel end this process, because a single call of a function can ignore an interruption."""
-    signal.setitimer(signal.ITIMER_PROF, MAX_CPU_SECONDS)
+    signal.setitimer(signal.ITIMER_PROF, max_cpu_seconds)
     signal.setitimer(signal.ITIMER_REAL, _MAX_WAIT_SECONDS)
 
 
