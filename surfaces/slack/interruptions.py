@@ -129,24 +129,15 @@ class Interruptions:
         return [message for message in messages if message.id < delivery.id and message.kind == QUESTION_KIND]
 
     def _is_interrupted(self, delivery: Delivery) -> bool:
+        messages = self._list_messages_of_author(delivery, delivery.lane)
         return bool(
-            self._list_interrupting_messages(delivery)
-            or self._list_deleted_keys(delivery)
+            any(self._can_interrupt(delivery, message) for message in messages)
+            or _select_deleted_keys(delivery, messages)
             or self._inbox.read_stop_requester(delivery)
         )
 
     def _list_deleted_keys(self, delivery: Delivery) -> list[JsonValue]:
-        """List the messages of a question that are deleted, and whose text it still holds."""
-        deletions = [
-            message
-            for message in self._list_messages_of_author(delivery, delivery.lane)
-            if message.kind == REWRITE_KIND and not message.body["new_text"]
-        ]
-        return [
-            part["key"]
-            for part in _list_parts(delivery)
-            if not part.get("is_deleted") and any(_is_rewrite_of(deletion, part) for deletion in deletions)
-        ]
+        return _select_deleted_keys(delivery, self._list_messages_of_author(delivery, delivery.lane))
 
     def _absorb_later_messages(
         self, delivery: Delivery, is_aside: Callable[[ThreadQuestion], bool]
@@ -207,6 +198,18 @@ def _list_parts(delivery: Delivery) -> list[_Part]:
 
 def _is_rewrite_of(rewrite: Delivery, part: _Part) -> bool:
     return f"{part['key']}:".startswith(f"{rewrite.body['question_key']}:")
+
+
+def _select_deleted_keys(question: Delivery, messages: Sequence[Delivery]) -> list[JsonValue]:
+    """Return the keys of the question's parts that one of the messages deletes, and whose text it still holds."""
+    deletions = [
+        message for message in messages if message.kind == REWRITE_KIND and not message.body["new_text"]
+    ]
+    return [
+        part["key"]
+        for part in _list_parts(question)
+        if not part.get("is_deleted") and any(_is_rewrite_of(deletion, part) for deletion in deletions)
+    ]
 
 
 def _blank_messages(delivery: Delivery, keys: Sequence[JsonValue]) -> Delivery:

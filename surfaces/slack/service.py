@@ -177,7 +177,7 @@ def open_slack_service(
 def _build_http_events_app(
     runtime: Runtime, settings: SlackSettings, workers: ThreadWorkers, bot_user_id: str
 ) -> AsyncApp:
-    from interlock.surfaces.slack.event_intake import build_bolt_app
+    from interlock.surfaces.slack.bolt_app import build_bolt_app
 
     return build_bolt_app(settings, workers.inbox, runtime.redactor, bot_user_id, workers.wake_idle_workers)
 
