@@ -23,17 +23,23 @@ import websocket
 
 PROGRAMS = ("chromium", "chromium-browser", "google-chrome")
 SECONDS = 60.0
-_POLL_SECONDS = 0.02
+_MIN_POLL_SECONDS, _MAX_POLL_SECONDS = 0.02, 0.25
 _UNUSED_FEATURES = (
+    "AutofillServerCommunication",
     "InitialWebUI",
+    "MediaRouter",
+    "OptimizationHints",
     "PreloadTopChromeWebUI",
     "SpareRendererForSitePerProcess",
+    "Translate",
     "WebUIOmniboxAimPopup",
     "WebUIOmniboxFullPopup",
     "WebUIOmniboxPopup",
     "WebUIReloadButton",
 )
 """Chromium renders parts of its own toolbar as web pages, even if headless. That takes 1.5 CPU seconds a window."""
+_FEWER_FRAMES = ("--kiosk", "--disable-smooth-scrolling", "--force-prefers-reduced-motion")
+"""Without a GPU, drawing the toolbar and animations takes more than half of the browser's CPU time."""
 _KEYS = {
     "Tab": {"key": "Tab", "code": "Tab", "windowsVirtualKeyCode": 9},
     "Escape": {"key": "Escape", "code": "Escape", "windowsVirtualKeyCode": 27},
@@ -104,13 +110,14 @@ class Tab:
         return str(self.script("document.body.innerText"))
 
     def until(self, expression: str) -> Any:
-        """The value of an expression as soon as it is one that counts."""
-        end = time.monotonic() + SECONDS
+        """The value of an expression as soon as it is one that counts. A long wait asks less often."""
+        started_at = time.monotonic()
         while not (value := self.script(expression)):
-            assert time.monotonic() < end, (
+            waited_seconds = time.monotonic() - started_at
+            assert waited_seconds < SECONDS, (
                 f"{expression} does not come: {self.text()[:2000]} {self.complaints}"
             )
-            self.browser.wait_for_event(_POLL_SECONDS)
+            self.browser.wait_for_event(min(_MIN_POLL_SECONDS + waited_seconds / 10, _MAX_POLL_SECONDS))
         return value
 
     def script(self, expression: str) -> Any:
@@ -244,7 +251,16 @@ def _arguments(folder: Path) -> list[str]:
     # The flags above do not cover every service of the browser, so it may resolve no other host.
     resolver_rules = "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE localhost, EXCLUDE 127.0.0.1"
     disabled_features = f"--disable-features={','.join(_UNUSED_FEATURES)}"
-    return ["--headless=new", *sandbox, *quiet, *own, disabled_features, resolver_rules, *port]
+    return [
+        "--headless=new",
+        *sandbox,
+        *quiet,
+        *own,
+        *_FEWER_FRAMES,
+        disabled_features,
+        resolver_rules,
+        *port,
+    ]
 
 
 def _address(file: Path, process: subprocess.Popen[bytes]) -> str:

@@ -20,13 +20,16 @@ from interlock.surfaces.cli.startup.tuning import tune_process
 
 PRELOADED_MODULES = (
     "alembic.command",
+    "httpcore",
     "interlock.agent.turn.fallback",
     "interlock.agent.investigation.initial_context",
     "interlock.agent.turn.conversation",
     "interlock.agent.turn.gather",
     "interlock.agent.turn.investigate",
     "interlock.approvals.bootstrap",
+    "interlock.index.library",
     "interlock.index.search",
+    "interlock.replay.server",
     "interlock.surfaces.cli.main",
     "interlock.surfaces.service.app",
     "interlock.surfaces.service.server",

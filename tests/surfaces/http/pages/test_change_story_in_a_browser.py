@@ -2,10 +2,8 @@
 
 import json
 import os
-import sys
 from contextlib import closing
 from dataclasses import replace
-from pathlib import Path
 
 import pytest
 from sqlalchemy import insert, select
@@ -18,6 +16,7 @@ from interlock.surfaces.http.pages.navigation import Site
 from tests.support.browser.axe import violations
 from tests.support.browser.demo_story import focus_control, play_story, serve_demo
 from tests.support.browser.split import serve_split
+from tests.support.preloaded.program import find_preloaded_program
 
 LONG_REASON = "I compared it with the runbook. " * 43 + "The end."
 
@@ -182,7 +181,7 @@ def test_the_list_shows_a_new_request_and_an_unknown_change_leads_to_the_list(br
 
 
 def test_on_a_phone_the_demos_undo_warns_first_and_the_fix_then_says_that_it_was_undone(browser, tmp_path):
-    program = str(Path(sys.executable).with_name("interlock"))
+    program = find_preloaded_program()
     with serve_demo(program, {**os.environ, "INTERLOCK_STATE_DIR": str(tmp_path)}) as url:
         tab = browser.tab()
         for step in play_story(tab, url, 390):

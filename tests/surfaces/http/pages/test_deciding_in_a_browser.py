@@ -55,11 +55,26 @@ def test_two_people_approve_by_keyboard_and_see_what_came_of_it(pages_service: A
     assert "undo" in button.lower()
 
 
-def test_one_deny_ends_it_by_keyboard(pages_service: Any, person: Person) -> None:
-    change = pages_service.asked(annotations={"note": "denied"})
+def test_the_list_leads_to_a_change_that_needs_a_reason_and_that_one_deny_ends(
+    pages_service: Any, person: Person
+) -> None:
+    change = pages_service.asked(annotations={"note": "listed"})
     bo = person("bo")
-    bo.open(f"{pages_service.url}/changes/{change.id}")
-    bo.tab_to("Your reason (saved in the audit log)")
+    bo.open(f"{pages_service.url}/changes")
+    assert "waits for a decision" in bo.text()
+    headline = bo.script("document.querySelector('.earlier a').innerText")
+    assert headline.startswith("person:ana asks to annotate web: annotations.note ")
+    assert headline.endswith("→ listed")
+    bo.tab_to(headline)
+    bo.submit()
+    assert change.digest[:12] in bo.text()
+
+    loads = bo.loads
+    bo.tab_to("Approve: annotate web")
+    bo.press("Enter")
+    assert bo.focused() == "Your reason (saved in the audit log)"
+    assert bo.loads == loads
+
     bo.type("not today")
     bo.tab_to("Deny")
     bo.submit()
@@ -127,31 +142,6 @@ def test_an_old_login_is_sent_to_sign_in_again_and_comes_back(pages_service: Any
     approve(bo, change)
     assert "You have approved this: 1 of 2 approvals" in bo.text() and "typed before." in bo.text()
     assert "refused" not in bo.text()
-
-
-def test_a_form_without_a_reason_is_not_sent(pages_service: Any, person: Person) -> None:
-    change = pages_service.asked(annotations={"note": "no reason"})
-    bo = person("bo")
-    bo.open(f"{pages_service.url}/changes/{change.id}")
-    loads = bo.loads
-    bo.tab_to("Approve: annotate web")
-    bo.press("Enter")
-    assert bo.focused() == "Your reason (saved in the audit log)"
-    assert bo.loads == loads
-
-
-def test_the_list_leads_to_each_change(pages_service: Any, person: Person) -> None:
-    change = pages_service.asked(annotations={"note": "listed"})
-    bo = person("bo")
-    bo.open(f"{pages_service.url}/changes")
-    assert "waits for a decision" in bo.text()
-    headline = bo.script("document.querySelector('.earlier a').innerText")
-    assert headline.startswith("person:ana asks to annotate web: annotations.note ") and headline.endswith(
-        "→ listed"
-    )
-    bo.tab_to(headline)
-    bo.submit()
-    assert change.digest[:12] in bo.text()
 
 
 READS = """(() => {
