@@ -8,7 +8,8 @@ from __future__ import annotations
 
 import json
 from collections.abc import Mapping
-from dataclasses import asdict, dataclass
+from copy import deepcopy
+from dataclasses import dataclass
 from functools import cache
 
 from pydantic import JsonValue, TypeAdapter
@@ -107,9 +108,10 @@ class Card:
         """Return the card in the JSON form in which it is stored and sent."""
         document: dict[str, JsonValue] = {
             key: list(field_value) if isinstance(field_value, tuple) else field_value
-            for key, field_value in asdict(self).items()
+            for key, field_value in vars(self).items()
             if key not in ("preview", "findings")
         }
+        document["need"] = deepcopy(dict(self.need))
         for key in (
             "steps",
             "related",
