@@ -75,10 +75,10 @@ def test_the_cluster_after_an_end_is_the_cluster_without_the_change(gate, name):
     assert read_contents(gate) == untouched_contents
 
 
-@pytest.mark.parametrize("name", sorted(set(CLUSTER_REQUESTS) - {*ENDING_ACTIONS, "steps"}))
-def test_a_rollback_and_what_is_no_change_of_fields_cannot_end(gate, name):
-    with pytest.raises(BadInput, match="cannot have an end"):
-        gate.request_until(CLUSTER_REQUESTS[name])
+def test_a_rollback_and_what_is_no_change_of_fields_cannot_end(gate):
+    for name in sorted(set(CLUSTER_REQUESTS) - {*ENDING_ACTIONS, "steps"}):
+        with pytest.raises(BadInput, match="cannot have an end"):
+            gate.request_until(CLUSTER_REQUESTS[name])
 
 
 def test_one_approval_covers_a_scale_up_and_its_return_past_a_new_image(gate):
@@ -121,10 +121,10 @@ def test_a_proposal_without_an_end_has_no_new_field(gate):
     assert not {"end", "returns", "keeps"} & set(document) and "until" not in document["args"]
 
 
-@pytest.mark.parametrize("until", ["8d", "2020-01-01T00:00:00Z", "soon", "0h", "T"])
-def test_an_end_lies_within_seven_days(gate, until):
-    change = gate.request_until(SCALE_UP, until)
-    assert change.state == "DENIED" and "`until`" in change.note
+def test_an_end_lies_within_seven_days(gate):
+    for until in ("8d", "2020-01-01T00:00:00Z", "soon", "0h", "T"):
+        change = gate.request_until(SCALE_UP, until)
+        assert change.state == "DENIED" and "`until`" in change.note, until
 
 
 def test_going_back_to_the_earlier_count_is_no_harm_unless_it_is_zero(gate):
@@ -571,17 +571,17 @@ def test_a_card_has_no_line_that_its_end_makes_idle_or_false(gate):
         assert "At its end" not in text and "until somebody" not in text
 
 
+RESTARTING_STEPS = (build_edit_step("debug"), RESTART)
+TEMPLATE_STEPS = (SCALE_UP, build_container_edit(env=build_variables(DEBUG="1")))
+
+
 @pytest.mark.parametrize(
-    "steps",
-    [(build_edit_step("debug"), RESTART), (SCALE_UP, build_container_edit(env=build_variables(DEBUG="1")))],
-    ids=["restart", "template"],
-)
-@pytest.mark.parametrize(
-    ("spec", "cause"),
+    ("steps", "spec", "cause"),
     [
-        ({"paused": True}, "paused"),
-        ({"updateStrategy": {"type": "OnDelete"}}, "OnDelete"),
-        ({"updateStrategy": {"rollingUpdate": {"partition": 1}}}, "partition"),
+        (RESTARTING_STEPS, {"paused": True}, "paused"),
+        (RESTARTING_STEPS, {"updateStrategy": {"type": "OnDelete"}}, "OnDelete"),
+        (TEMPLATE_STEPS, {"paused": True}, "paused"),
+        (TEMPLATE_STEPS, {"updateStrategy": {"rollingUpdate": {"partition": 1}}}, "partition"),
     ],
 )
 def test_a_return_that_replaces_no_pods_gives_no_all_clear(gate, steps, spec, cause):

@@ -5,10 +5,18 @@ import pytest
 from tests.support.gate.machine_stores import on_sqlite
 from tests.support.gate.properties.runs import PROPERTIES, check_property
 
-_SYSTEM_CASES = [pytest.param(name, range(1, 9), marks=pytest.mark.system) for name in PROPERTIES]
+_QUICK_SEEDS = {"split_changes": [8], "equal_effects": [8]}
+_SYSTEM_CASES = [
+    pytest.param(
+        name,
+        [seed for seed in range(1, 9) if seed not in _QUICK_SEEDS.get(name, ())],
+        marks=pytest.mark.system,
+    )
+    for name in PROPERTIES
+]
 
 
-@pytest.mark.parametrize(("name", "seeds"), [("split_changes", [8]), ("equal_effects", [8]), *_SYSTEM_CASES])
+@pytest.mark.parametrize(("name", "seeds"), [*_QUICK_SEEDS.items(), *_SYSTEM_CASES])
 def test_runs_that_must_agree_do_agree(name, seeds, tmp_path):
     compared_count, violations = check_property(name, on_sqlite(tmp_path / "runs"), seeds)
     assert not violations

@@ -4,9 +4,13 @@ from __future__ import annotations
 
 import gzip
 import json
+import tempfile
+from functools import cache
+from pathlib import Path
 
 import pytest
 
+from interlock.core.store import open_default_sqlite_store
 from tests.compat.open_proposals import DATABASE_NAME, IDS_NAME, open_gates
 from tests.compat.release import LATEST_RELEASE, RELEASES, WITHOUT_SIGNED_WRITES, fixtures
 
@@ -27,9 +31,19 @@ def change_ids(release):
     return json.loads((fixtures(release) / IDS_NAME).read_text())
 
 
+@cache
+def upgrade_database(release):
+    """Return the release's database file after today's migrations."""
+    with tempfile.TemporaryDirectory() as folder:
+        path = Path(folder) / "interlock.db"
+        path.write_bytes(gzip.decompress((fixtures(release) / DATABASE_NAME).read_bytes()))
+        open_default_sqlite_store(path.parent).close()
+        return path.read_bytes()
+
+
 @pytest.fixture
 def gates(release, tmp_path):
-    (tmp_path / "interlock.db").write_bytes(gzip.decompress((fixtures(release) / DATABASE_NAME).read_bytes()))
+    (tmp_path / "interlock.db").write_bytes(upgrade_database(release))
     with open_gates(tmp_path) as opened_gates:
         yield opened_gates
 

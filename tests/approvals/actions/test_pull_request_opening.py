@@ -25,7 +25,9 @@ RAISED = MANIFEST.replace("128Mi  #", "256Mi  #").encode()
 
 
 @on_each_forge
-def test_a_signed_request_opens_a_pull_request_of_one_line(world: GitWorld, forge: Forge) -> None:
+def test_a_signed_request_opens_a_pull_request_of_one_line_in_three_audited_writes(
+    world: GitWorld, forge: Forge
+) -> None:
     main = forge.branches["main"]
     change = world.ask(cause="web is killed for its memory")
     assert change.card is not None, change.note
@@ -35,6 +37,8 @@ def test_a_signed_request_opens_a_pull_request_of_one_line(world: GitWorld, forg
     )
     assert f"against main at {main[:10]}" in change.card.render_text()
     assert forge.writes == []
+    # The requester has to see the object, and need not patch it.
+    assert world.rights.asked == [("oidc:ana", (Access("get", "deployments.apps", "shop", "web"),))]
 
     done = world.carry_out(change)
     branch, title = (
@@ -49,24 +53,21 @@ def test_a_signed_request_opens_a_pull_request_of_one_line(world: GitWorld, forg
     assert "web is killed for its memory" in forge.pulls[0].text
     assert change.digest in forge.pulls[0].text
 
-
-@on_each_forge
-def test_the_token_that_writes_is_sent_with_the_three_writes_alone(world: GitWorld, forge: Forge) -> None:
-    world.carry_out(world.ask())
-    tokens = [(each.method == "GET", forge.read_token(each)) for each in forge.requests]
-    assert [token for read, token in tokens if not read] == [WRITE_TOKEN] * 3
-    assert {token for read, token in tokens if read} <= {READ_TOKEN, ""}
+    tokens = [(request.method == "GET", forge.read_token(request)) for request in forge.requests]
+    assert [token for is_read, token in tokens if not is_read] == [WRITE_TOKEN] * 3
+    assert {token for is_read, token in tokens if is_read} <= {READ_TOKEN, ""}
+    steps = [record.body for record in world.audit.of_kind("change.step", after=0)]
+    assert [step["note"] for step in steps if step["state"] == "done"] == [
+        f"made {branch} in {REPOSITORY} on git at {main}",
+        f"committed {FILE}",
+        "opened against main",
+    ]
 
 
 def test_nothing_is_sent_without_signatures(world: GitWorld, forge: Forge) -> None:
     with pytest.raises(TransitionNotAllowed):
         world.executor.execute_change(world.ask().id)
     assert forge.writes == []
-
-
-def test_the_requester_has_to_see_the_object_and_need_not_patch_it(world: GitWorld) -> None:
-    world.ask()
-    assert world.rights.asked == [("oidc:ana", (Access("get", "deployments.apps", "shop", "web"),))]
 
 
 @pytest.mark.matrix
@@ -84,24 +85,16 @@ def test_a_branch_that_somebody_else_filled_is_not_opened(
 
 
 @on_each_forge
-def test_a_pull_request_from_a_fork_with_the_same_branch_is_not_taken_for_ours(
+def test_a_pull_request_from_a_fork_or_into_another_base_is_not_taken_for_ours(
     world: GitWorld, forge: Forge
 ) -> None:
     change = world.ask()
-    forge.pulls.append(Pull(1, format_proposal_branch_name(change.digest), "main", "Theirs", "", fork=True))
-    outcome = world.carry_out(change).outcome
-    assert outcome and outcome.pull_request and outcome.pull_request.number == 2
-
-
-@on_each_forge
-def test_a_pull_request_from_our_branch_into_another_base_is_not_taken_for_ours(
-    world: GitWorld, forge: Forge
-) -> None:
-    change = world.ask()
-    forge.pulls.append(Pull(1, format_proposal_branch_name(change.digest), "staging", "Theirs", ""))
+    branch = format_proposal_branch_name(change.digest)
+    forge.pulls.append(Pull(1, branch, "main", "From a fork", "", fork=True))
+    forge.pulls.append(Pull(2, branch, "staging", "Into another base", ""))
     outcome = world.carry_out(change).outcome
     assert outcome and outcome.pull_request
-    assert (outcome.pull_request.number, outcome.pull_request.base) == (2, "main")
+    assert (outcome.pull_request.number, outcome.pull_request.base) == (3, "main")
 
 
 @pytest.mark.matrix
@@ -139,16 +132,6 @@ def test_a_refusal_is_final_though_another_repository_cannot_be_read(
     world.clock.pass_by(minutes=2)
     world.another().recover_abandoned_changes()
     assert (world.state(change), len(forge.writes)) == ("FAILED", 1)
-
-
-def test_the_audit_log_names_where_each_write_went(world: GitWorld, forge: Forge) -> None:
-    branch = format_proposal_branch_name(world.carry_out(world.ask()).digest)
-    steps = [each.body for each in world.audit.of_kind("change.step", after=0)]
-    assert [each["note"] for each in steps if each["state"] == "done"] == [
-        f"made {branch} in {REPOSITORY} on git at {forge.branches['main']}",
-        f"committed {FILE}",
-        "opened against main",
-    ]
 
 
 def test_the_same_change_is_not_opened_beside_an_open_one(world: GitWorld, forge: Forge) -> None:

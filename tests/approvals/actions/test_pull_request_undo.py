@@ -22,10 +22,16 @@ def undo(world: GitWorld, change: Change) -> Change:
 
 
 @on_each_forge
-def test_an_open_pull_request_is_closed(world: GitWorld, forge: Forge) -> None:
+def test_our_open_pull_request_is_closed_and_not_a_later_one_from_its_branch(
+    world: GitWorld, forge: Forge
+) -> None:
     opened = world.carry_out(world.ask())
-    assert world.carry_out(undo(world, opened)).state == "SUCCEEDED"
-    assert [each.state for each in forge.pulls] == ["closed"]
+    forge.pulls.append(replace(forge.pulls[0], number=2, base="staging"))
+    world.rights.asked.clear()
+    closing = undo(world, opened)
+    assert world.rights.asked == [("oidc:ana", (Access("get", "deployments.apps", "shop", "web"),))]
+    assert world.carry_out(closing).state == "SUCCEEDED"
+    assert [pull.state for pull in forge.pulls] == ["closed", "open"]
     assert "is closed already" in undo(world, opened).note
 
 
@@ -60,8 +66,11 @@ def test_who_signed_a_closing_has_not_signed_the_reverse_request(world: GitWorld
     assert (world.carry_out(closing).state, len(forge.pulls)) == ("STALE", 1)
 
 
-def test_a_pull_request_is_not_closed_under_the_name_of_another_object(world: GitWorld) -> None:
-    outcome = world.carry_out(world.ask()).outcome
+def test_a_pull_request_is_not_closed_under_the_name_of_another_object_or_once_it_is_gone(
+    world: GitWorld, forge: Forge
+) -> None:
+    opened = world.carry_out(world.ask())
+    outcome = opened.outcome
     assert outcome and outcome.inverse
     args = dict(outcome.inverse["args"])  # type: ignore[arg-type]
     args["arguments"] = {**args["arguments"], "namespace": "mine"}
@@ -69,22 +78,8 @@ def test_a_pull_request_is_not_closed_under_the_name_of_another_object(world: Gi
         world.who("ana"), "pull-request-undo", args, reason="not mine"
     )
     assert "is not titled as a change of deployments.apps mine/web" in change.note
-
-
-@on_each_forge
-def test_a_later_pull_request_from_the_same_branch_is_not_closed_in_place_of_ours(
-    world: GitWorld, forge: Forge
-) -> None:
-    opened = world.carry_out(world.ask())
-    forge.pulls.append(replace(forge.pulls[0], number=2, base="staging"))
-    world.carry_out(undo(world, opened))
-    assert [each.state for each in forge.pulls] == ["closed", "open"]
-
-
-def test_who_closes_has_to_see_the_object(world: GitWorld) -> None:
-    opened = world.carry_out(world.ask())
-    undo(world, opened)
-    assert world.rights.asked[-1] == ("oidc:ana", (Access("get", "deployments.apps", "shop", "web"),))
+    forge.pulls.clear()
+    assert "release/gitops has no pull request from interlock/" in undo(world, opened).note
 
 
 def test_a_closing_whose_answer_was_lost_is_not_sent_again(world: GitWorld, forge: Forge) -> None:
@@ -106,9 +101,3 @@ def test_a_closing_that_never_arrived_ends_when_the_request_is_merged(world: Git
     ended = world.change_client.get_redacted_change(closing.id)
     assert ended.outcome and (ended.state, ended.outcome.changed, len(forge.writes)) == ("STALE", False, 4)
     assert "was merged or removed meanwhile" in ended.note
-
-
-def test_a_pull_request_that_is_gone_cannot_be_taken_back(world: GitWorld, forge: Forge) -> None:
-    opened = world.carry_out(world.ask())
-    forge.pulls.clear()
-    assert "release/gitops has no pull request from interlock/" in undo(world, opened).note

@@ -135,7 +135,9 @@ def redirect_plan(step, forge):
     return alter_plan(step, branch_prefix="other/", closes="colleague" if step.key == "close" else "")
 
 
-def test_a_correct_action_reaches_the_mutator(case):
+@pytest.mark.parametrize("case", FORGE_REQUESTS, indirect=True)
+def test_a_correct_pull_request_reaches_the_mutator(case):
+    """`test_effect_fields.py` shows the same for each action on a cluster."""
     gate, change = case
     mutator = RecordingMutator()
     run_change(gate, change, mutator=lambda _: mutator)

@@ -147,9 +147,8 @@ def test_an_unrelated_edit_makes_nothing_stale(gate, name):
     if name not in COUNT_CHANGES:
         gate.board.edit("deployments.apps", "shop", "web", {"spec": {"replicas": 4}})
     assert sweep(gate) == 0
-    assert run_change(gate, gate.approve_change(change)), gate.change_client.get_redacted_change(
-        change.id
-    ).note
+    mutator_calls = run_change(gate, gate.approve_change(change))
+    assert len(mutator_calls) == 1, gate.change_store.read_row(change.id).note
 
 
 @pytest.mark.parametrize("is_approved", [False, True])

@@ -12,6 +12,7 @@ from interlock.core.authorization import AuthzRequest
 from interlock.core.errors import BadInput
 from interlock.core.identity import Principal
 from interlock.core.settings import Settings
+from tests.support.gate.sqlite_only import on_each_store, store_kind  # noqa: F401 - a fixture
 from tests.support.gate.world import World
 
 ASK = AuthzRequest("scale", "prod", act="request", risk="medium")
@@ -36,6 +37,7 @@ def test_alone_on_a_toy_cluster_a_person_may_and_a_service_may_not(world: World)
     assert effective_policy.version == "solo"
 
 
+@on_each_store
 def test_a_bundle_is_read_again_when_its_files_change_and_only_then(world: World) -> None:
     first = world.rules()
     assert world.rules() is first

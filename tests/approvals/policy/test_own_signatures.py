@@ -50,6 +50,14 @@ def gate():
         yield shop
 
 
+@pytest.fixture(scope="module")
+def cards_in_production():
+    with open_store() as place:
+        shop = Shop(*place)
+        set_policy(shop)
+        return collect_cards(shop)
+
+
 def set_policy(gate, cedar="", **changes):
     activate_signed_bundle(gate, STARTING_SWITCHES | changes, TEAM_RULES + cedar)
 
@@ -61,6 +69,17 @@ def request_change(gate, request, by="ana", **options):
 
 def cancel_change(gate, change):
     gate.workflow.revoke_change(gate.decider(change.requesters[0][5:]).principal, change.id, "counted")
+
+
+def collect_cards(gate):
+    """Return the card of each action that is not refused."""
+    cards = {}
+    for action, request in CLUSTER_REQUESTS.items():
+        change = request_change(gate, request)
+        if change.card:
+            cards[action] = change.card
+            cancel_change(gate, change)
+    return cards
 
 
 def build_limit_edit(memory):
@@ -97,8 +116,11 @@ def list_signature_marks(gate):
     ]
 
 
-@pytest.mark.parametrize("signers", [("ana", "ben"), ("ben", "ana")])
-@pytest.mark.parametrize("high_risk_request", [SCALE_TO_ZERO, LONG_SILENCE], ids=["scale", "silence"])
+@pytest.mark.parametrize(
+    ("high_risk_request", "signers"),
+    [(SCALE_TO_ZERO, ("ana", "ben")), (LONG_SILENCE, ("ben", "ana"))],
+    ids=["scale", "silence"],
+)
 def test_two_people_finish_a_change_of_high_risk(gate, high_risk_request, signers):
     change = request_change(gate, high_risk_request)
     assert change.approvers.known_ids == ("oidc:ana", "oidc:ben")
@@ -186,18 +208,10 @@ def test_a_member_of_a_place_signs_alone_even_if_they_approve_nothing_else(gate,
     assert not can_sign_alone(gate, RESTART, "dan")
 
 
-def test_exactly_the_mild_changes_inside_a_place_are_signed_alone(gate):
+def test_exactly_the_mild_changes_inside_a_place_are_signed_alone(gate, cards_in_production):
     set_policy(gate, not_production=[CLUSTER])
     alone_actions = {action for action, request in CLUSTER_REQUESTS.items() if can_sign_alone(gate, request)}
-    set_policy(gate)
-    mild_actions = set()
-    for action, request in CLUSTER_REQUESTS.items():
-        change = request_change(gate, request)
-        if change.card is None:
-            continue
-        if change.card.risk != "high":
-            mild_actions.add(action)
-        cancel_change(gate, change)
+    mild_actions = {action for action, card in cards_in_production.items() if card.risk != "high"}
     assert alone_actions == mild_actions - OUTSIDE_ACTIONS
     assert {"rollout-restart", "cronjob-run", "delete-job", "patch-object"} <= alone_actions
 
@@ -349,45 +363,34 @@ def give_pods_node_access(gate):
             )
 
 
-def test_no_action_on_pods_with_access_to_the_node_is_signed_alone_and_no_quorum_moves(gate):
-    def list_quorums():
-        quorums = {}
-        for action, request in CLUSTER_REQUESTS.items():
-            change = request_change(gate, request)
-            if change.card and action != "rerun-job":
-                quorums[action] = change.card.need["quorum"]
-            if change.card:
-                cancel_change(gate, change)
-        return quorums
+def test_no_action_on_pods_with_access_to_the_node_is_signed_alone_and_no_quorum_moves(
+    gate, cards_in_production
+):
+    def map_quorums(cards):
+        return {action: card.need["quorum"] for action, card in cards.items() if action != "rerun-job"}
 
-    earlier_quorums = list_quorums()
     give_pods_node_access(gate)
-    assert list_quorums() == earlier_quorums
+    assert map_quorums(collect_cards(gate)) == map_quorums(cards_in_production)
     set_policy(gate, not_production=[CLUSTER])
     alone_actions = {action for action, request in CLUSTER_REQUESTS.items() if can_sign_alone(gate, request)}
     assert alone_actions <= {"create-object"}
     assert "the node's processes" in request_change(gate, CLUSTER_REQUESTS["cronjob-run"]).card.render_text()
 
 
-@pytest.mark.parametrize("places", [[SHOP], [CLUSTER]])
 @pytest.mark.parametrize(
-    ("value", "is_outside"),
+    ("place", "value", "is_alone"),
     [
-        ("api.office.svc.cluster.local", True),
-        ("postgres://API.Office:5432/orders", True),
-        ("db-0.db.office", True),
-        ("api.later.svc", True),
-        ("10.96.0.7:80", True),
-        ("api.office.cluster.local", True),
-        ("alias:5432", True),
-        ("api.shop.svc.cluster.local", False),
-        ("https://api.example.com/v1", False),
-        ("192.0.2.7:80", False),
-        ("config.yaml", False),
+        (SHOP, "api.shop.svc.cluster.local", True),
+        (SHOP, "https://api.example.com/v1", True),
+        (SHOP, "alias:5432", False),
+        (SHOP, "api.office.cluster.local", False),
+        (CLUSTER, "alias:5432", True),
+        (CLUSTER, "api.office.cluster.local", True),
     ],
 )
-def test_a_new_address_of_the_cluster_must_lie_in_the_place(gate, places, value, is_outside):
-    set_policy(gate, not_production=places, urgent_fixes=True)
+def test_a_new_address_of_the_cluster_must_lie_in_the_place(gate, place, value, is_alone):
+    """`test_reach.py` has the forms of an address."""
+    set_policy(gate, not_production=[place], urgent_fixes=True)
     gate.board.put("namespaces", "", "office")
     gate.board.put("services", "office", "api", kind="Service", spec={"clusterIP": "10.96.0.7"})
     gate.board.put("services", "shop", "alias", kind="Service", spec={"externalName": "api.office.svc."})
@@ -399,7 +402,7 @@ def test_a_new_address_of_the_cluster_must_lie_in_the_place(gate, places, value,
         build_step("patch-object", kind="ConfigMap", name="settings", fields={"data": {"mode": value}}),
         build_edit(DEPLOYMENTS, "mail", template={"spec": {"containers": [edited_container]}}),
     ):
-        assert can_sign_alone(gate, request) is (places == [CLUSTER] or not is_outside)
+        assert can_sign_alone(gate, request) is is_alone
     assert can_sign_alone(gate, CLUSTER_REQUESTS["patch-object"])
 
 

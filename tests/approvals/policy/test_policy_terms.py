@@ -8,6 +8,7 @@ from interlock.approvals.policy.checks import describe_missing_approvals
 from interlock.core.policy.access import AccessPolicy
 from interlock.core.policy.settings import AccessSettings
 from tests.support.gate.policy_values import PROPOSAL, decision, effective_policy
+from tests.support.gate.sqlite_only import on_each_store, store_kind  # noqa: F401 - a fixture
 from tests.support.gate.world import HEADER, RULES
 
 NEXT_YEAR = [{"since": "2027-01-01 00:00", "until": "2027-01-02 00:00", "zone": "UTC"}]
@@ -51,6 +52,7 @@ def test_a_newer_sign_in_can_end_a_vote_but_never_gives_one(signed_groups, newes
     assert (shortfall is None) == is_counted
 
 
+@on_each_store
 def test_an_approver_who_regains_the_group_can_have_the_votes_counted_again(world):
     change = world.say("ben", world.scale(replicas=0))
     world.bundle({**HEADER, "groups": {"sre": ["oidc:ana", "oidc:cho"]}})

@@ -6,6 +6,7 @@ from interlock.core.errors import PolicyDenied
 from interlock.core.policy.change_rules import REQUESTER_SWITCHES
 from tests.support.gate.night import NIGHT_RULE
 from tests.support.gate.small_team import limit_approvers
+from tests.support.gate.sqlite_only import on_each_store, store_kind  # noqa: F401 - a fixture
 from tests.support.night_rule import build_alert, deliver_alert
 
 
@@ -22,6 +23,7 @@ def test_a_change_that_has_run_bars_nobody(world, requester, approver):
     assert world.say(approver, change).state == "APPROVED"
 
 
+@on_each_store
 def test_a_denied_request_bars_its_requester_and_a_refused_one_does_not(world):
     limit_approvers(world)
     world.say("ben", world.scale("ana"), "deny")

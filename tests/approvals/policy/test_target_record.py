@@ -7,6 +7,7 @@ from tests.approvals.tasks.gate import build_step
 from tests.support.gate.action_cases import WEB
 from tests.support.gate.night import activate_signed_bundle
 from tests.support.gate.properties.shop import AMOUNTS, AUTOSCALERS, DEPLOYMENTS
+from tests.support.gate.sqlite_only import on_each_store, store_kind  # noqa: F401 - a fixture
 from tests.support.night_rule import build_alert, deliver_alert
 
 AMOUNT_BY_NAME = {amount.name: amount for amount in AMOUNTS}
@@ -44,6 +45,7 @@ def test_a_released_policy_keeps_its_quorums(shop):
     assert run_edits(shop, "quota", 400, 100) == [1, 2]
 
 
+@on_each_store
 def test_the_sum_ends_after_a_day_and_after_a_change_by_hand(shop):
     run_edits(shop, "replicas", 12)
     shop.clock.pass_by(hours=25)
@@ -67,6 +69,7 @@ def test_an_autoscaler_is_judged_by_the_pods_that_it_ran_before_the_first_cut(sh
     assert quorums == [1, 2]
 
 
+@on_each_store
 def test_a_colleagues_denial_is_on_the_card_and_ends_self_approval_for_a_day(shop):
     approved_change = shop.say("ana", shop.scale("ana", 22))
     denied_change = shop.say("cho", shop.scale("ana", 20), "deny")
@@ -83,6 +86,7 @@ def test_a_colleagues_denial_is_on_the_card_and_ends_self_approval_for_a_day(sho
     assert shop.say("ana", shop.scale("ana", 21)).state == "APPROVED"
 
 
+@on_each_store
 def test_night_approvals_that_wrote_nothing_need_no_review_and_leave_the_cap(shop):
     for replicas in (15, 16, 17):
         change = shop.say("ana", shop.scale("ana", 20))
@@ -97,6 +101,7 @@ def test_a_colleagues_cancellation_counts_as_a_denial(shop, name, keeps_night_ru
     assert ("night_rule" in shop.scale("ana", 20).card.need) == keeps_night_rule
 
 
+@on_each_store
 def test_a_withdrawal_by_a_colleague_who_joined_counts_as_a_denial(shop):
     change = shop.scale("ana", 20)
     shop.scale("ben", 20)

@@ -7,8 +7,10 @@ from interlock.core.errors import PolicyDenied
 from interlock.core.messaging.outbox import Outbox
 from tests.approvals.tasks.gate import TEMPLATE, build_step, build_task_step
 from tests.support.gate.action_cases import WEB
+from tests.support.gate.sqlite_only import on_each_store, store_kind  # noqa: F401 - a fixture
 
 
+@on_each_store
 def test_a_person_who_joins_cannot_approve_and_the_change_runs_once(world):
     first = world.scale("ana")
     joined = world.scale("ben")
@@ -23,6 +25,7 @@ def test_a_person_who_joins_cannot_approve_and_the_change_runs_once(world):
     assert world.audit.verify().intact
 
 
+@on_each_store
 def test_joining_ends_only_that_persons_vote(world):
     change = world.approved("ana", "ben", "cho", replicas=0)
     reopened = world.scale("ben", 0)
@@ -32,6 +35,7 @@ def test_joining_ends_only_that_persons_vote(world):
     assert world.executor.execute_change(change.id) == "SUCCEEDED"
 
 
+@on_each_store
 def test_the_id_and_the_conversation_of_a_joining_request_follow_the_shared_change(world):
     first = world.scale("ana", conversation="first")
     world.waits = True

@@ -7,6 +7,7 @@ import pytest
 from interlock.core.errors import BadInput, InterlockError, PolicyDenied
 from interlock.surfaces.change_words import describe_change_state, format_undo_title, get_state_label
 from tests.support.gate.night import activate_signed_bundle
+from tests.support.gate.sqlite_only import on_each_store, store_kind  # noqa: F401 - a fixture
 
 NAMES = ("ana", "ben", "cho", "dan")
 CANCELS = {
@@ -52,6 +53,7 @@ def test_the_same_people_must_sign_whoever_leaves_and_the_first_requester_ends_i
 
 
 @pytest.mark.parametrize("route", CANCELS)
+@on_each_store
 def test_a_joiner_who_cancels_twice_leaves_once_and_can_still_stop_an_approved_change(world, route):
     change = world.approved("ana", "cho")
     world.scale("ben")
@@ -71,6 +73,7 @@ def test_nobody_leaves_a_change_that_they_began_or_never_joined(world):
             world.change_client.leave_change(world.who(name), change.id, note="no")
 
 
+@on_each_store
 def test_a_reason_is_stored_whole_or_refused(world):
     change = world.scale()
     with pytest.raises(BadInput, match="2,001 characters"):
@@ -80,6 +83,7 @@ def test_a_reason_is_stored_whole_or_refused(world):
     assert denial.decisions[0].reason == reason
 
 
+@on_each_store
 def test_only_the_exact_undo_is_linked_with_its_change_over_any_route(world):
     client, ana = world.change_client, world.who("ana")
     change = world.approved()

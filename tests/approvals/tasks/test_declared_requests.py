@@ -34,6 +34,7 @@ def test_the_approved_call_is_sent_once_with_the_login_of_the_job(open_harness):
     card_text = desk.client.get(Principal(BO), change.id).card.render_text()
     assert f"POST {desk.airflow.url}/api/v2/dags/training/clearTaskInstances" in card_text
     assert '"task_ids": ["fit"]' in card_text and ENDED in card_text
+    assert change.card.undone_by == "nothing"
     assert {request.headers["authorization"] for request in desk.airflow.requests} == {
         "Bearer invented-read-token"
     }
@@ -77,10 +78,6 @@ def test_requests_for_the_same_call_join_although_their_digest_keys_differ(open_
     other_change = desk.request_retry(parameters=PARAMETERS | {"task": "publish"})
     assert other_change.id != first_change.id
     assert "another address" not in other_change.card.render_text()
-
-
-def test_the_card_promises_no_undo(open_harness):
-    assert open_harness().request_retry().card.undone_by == "nothing"
 
 
 def test_the_card_warns_if_the_source_has_another_address_than_the_call(open_harness):

@@ -1,6 +1,7 @@
 """A list's items are hidden however the list is written."""
 
 import json
+from string import ascii_lowercase, ascii_uppercase
 
 import pytest
 import yaml
@@ -31,7 +32,25 @@ LAYOUTS = {
     ),
 }
 NAMES = ("passwords", "password", "api_keys", "adminPasswords", "ACCESS_TOKEN")
-SECRETS = st.from_regex(r"Zq[1-9][a-z]{3}[1-9][A-Z][a-z]{2}[1-9][A-Z]", fullmatch=True)
+DIGITS = "123456789"
+SECRET_ALPHABETS = (
+    DIGITS,
+    *[ascii_lowercase] * 3,
+    DIGITS,
+    ascii_uppercase,
+    *[ascii_lowercase] * 2,
+    DIGITS,
+    ascii_uppercase,
+)
+
+
+def spell_secret(positions):
+    pairs = zip(SECRET_ALPHABETS, positions, strict=True)
+    return "Zq" + "".join(alphabet[position % len(alphabet)] for alphabet, position in pairs)
+
+
+# One draw for each secret. `from_regex` would make one for each character.
+SECRETS = st.binary(min_size=len(SECRET_ALPHABETS), max_size=len(SECRET_ALPHABETS)).map(spell_secret)
 
 
 @pytest.mark.parametrize("layout", LAYOUTS)

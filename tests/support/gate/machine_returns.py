@@ -248,8 +248,12 @@ class ReturnMachine(RuleBasedStateMachine):
 
     def pick_waiting(self, number):
         """Make a change if none waits for its end."""
-        if not any(self.gate.reload(case).awaits_end for case in self.cases.values()):
-            self.make(number % 15)
+        if case := self.find_waiting_case():
+            return case
+        self.make(number % 15)
+        return self.find_waiting_case()
+
+    def find_waiting_case(self):
         return next((case for case in self.cases.values() if self.gate.reload(case).awaits_end), None)
 
     def write_policy(self):

@@ -146,7 +146,7 @@ class World:
         """Write the policy, in place of what there is."""
         folder = self.folder / "policy"
         folder.mkdir(exist_ok=True)
-        (folder / "policy.yaml").write_text(yaml.safe_dump(header))
+        (folder / "policy.yaml").write_text(yaml.dump(header, Dumper=yaml.CSafeDumper))
         (folder / "rules.cedar").write_text(rules)
 
     def changes(self, **changes: Any) -> None:

@@ -33,14 +33,17 @@ def check_parallel_run(open_store, seed):
     random = Random(seed)
     requests = _draw_requests(random, seed)
 
+    points, outcome_in_request_order = _run_and_list_points(open_store, requests)
+
     @cache
     def run_in_order(order):
+        if list(order) == sorted(order):
+            return outcome_in_request_order
         with open_shop(open_store) as shop:
             changes = _approve_requests(shop, requests)
             _execute_changes(shop, [changes[index] for index in order])
             return _read_outcome(shop, changes)
 
-    points = _list_points(open_store, requests)
     held_indexes = {index for index, point in enumerate(points) if point == "write"}
     if not held_indexes:
         return CaseResult(is_compared=False)
@@ -145,12 +148,15 @@ def _execute_with_callback(shop, change, on_point):
     _execute_changes(shop, [change], mutator=lambda credentials: _ReportingWrites(shop.board))
 
 
-def _list_points(open_store, requests):
+def _run_and_list_points(open_store, requests):
+    """Run the changes in their order. Return the points that the first one passes, and the outcome."""
     points = []
     with open_shop(open_store) as shop:
         changes = _approve_requests(shop, requests)
         _execute_with_callback(shop, changes[0], points.append)
-    return points
+        shop.board.reached = lambda point: None
+        _execute_changes(shop, changes[1:])
+        return points, _read_outcome(shop, changes)
 
 
 def _run_in_parallel(open_store, requests, held_index):
