@@ -171,8 +171,8 @@ class _Handler(BaseHTTPRequestHandler):
         self.send_response(response.code)
         self.send_header("Content-Type", response.content_type)
         self.send_header("Cache-Control", "no-cache, private")
-        for warning in response.warnings:
-            self.send_header("Warning", f'299 - "{_escape_for_quoted_header(warning)}"')
+        for warning in response.format_warning_headers():
+            self.send_header("Warning", warning)
         if response.stream is None:
             self.send_header("Content-Length", str(len(response.body)))
         else:
@@ -200,8 +200,3 @@ class _Handler(BaseHTTPRequestHandler):
 
     def log_message(self, format: str, *args: object) -> None:
         """Do not log requests, because the caller's own audit log already lists them."""
-
-
-def _escape_for_quoted_header(text: str) -> str:
-    printable = "".join(char if char.isprintable() and ord(char) < 128 else "?" for char in text)
-    return printable.replace("\\", "\\\\").replace('"', '\\"')

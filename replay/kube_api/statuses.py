@@ -41,6 +41,15 @@ class Response:
     stream: Iterable[bytes] | None = None
     hold_seconds: float = 0
 
+    def format_warning_headers(self) -> list[str]:
+        """Return the value of a `Warning` header for each warning."""
+        return [f'299 - "{_escape_for_quoted_header(warning)}"' for warning in self.warnings]
+
+
+def _escape_for_quoted_header(text: str) -> str:
+    printable = "".join(char if char.isprintable() and ord(char) < 128 else "?" for char in text)
+    return printable.replace("\\", "\\\\").replace('"', '\\"')
+
 
 class Failure(Exception):
     """An error that is sent to the client as a Status object.

@@ -20,10 +20,12 @@ from interlock.core.clusters.connect import (
     get_configured_clusters,
 )
 from interlock.core.clusters.directory import ClusterDirectory, build_unknown_cluster_error
+from interlock.core.clusters.namespace_fallback import PermittedTransport
 from interlock.core.clusters.policy_transport import TransportWrapper, build_policy_wrapper
 from interlock.core.clusters.reader import ClusterReader, ClusterReads
 from interlock.core.clusters.settings import ClusterSettings, ClustersSettings
 from interlock.core.clusters.snapshot import SnapshotReader
+from interlock.core.clusters.time_limits import TimeLimitedTransport
 from interlock.core.errors import BadInput, Forbidden, NotFound, NotServed
 from interlock.core.identity import Principal, local_principal
 from interlock.core.policy import LocalReadPolicy, Policy
@@ -224,22 +226,23 @@ def open_clusters(
     elif replay.cluster is None:
         yield Clusters({}, "")
     else:
-        from interlock.replay.server import create_replay_server
+        with closing(_open_replay_cluster(replay, policy, histories)) as clusters:
+            yield clusters
 
-        with create_replay_server(replay) as server:
-            reader_factories: dict[str, ReaderFactory] = {
-                REPLAY_CLUSTER: partial(
-                    _connect_cluster_by_url,
-                    REPLAY_CLUSTER,
-                    server.url,
-                    10.0,
-                    partial(build_policy_wrapper, policy),
-                )
-            }
-            with closing(
-                Clusters(reader_factories, REPLAY_CLUSTER, server.problems, histories=histories)
-            ) as clusters:
-                yield clusters
+
+def _open_replay_cluster(replay: Replay, policy: Policy, histories: ClusterHistories) -> Clusters:
+    from interlock.replay.kube_api.api import ReplayState
+    from interlock.replay.transport import ReplayTransport
+
+    state = ReplayState.from_replay(replay)
+
+    def build_reader(principal: Principal) -> ClusterReader:
+        transport = build_policy_wrapper(policy, REPLAY_CLUSTER, principal)(ReplayTransport(state))
+        return ClusterReader(
+            REPLAY_CLUSTER, TimeLimitedTransport(PermittedTransport(transport), REPLAY_CLUSTER)
+        )
+
+    return Clusters({REPLAY_CLUSTER: build_reader}, REPLAY_CLUSTER, state.dump.problems, histories=histories)
 
 
 def open_cluster(
