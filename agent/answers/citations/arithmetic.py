@@ -71,14 +71,20 @@ def extract_amounts(text: str) -> frozenset[Amount]:
     amounts = {
         Amount("count", float(digits.replace(",", ""))) for digits in _GROUPED_DIGITS_PATTERN.findall(text)
     }
-    for match in QUANTITY_PATTERN.finditer(text):
-        if match["unit"] or match["span"]:
-            amounts.update(_convert_to_amounts(Value("number", match[0], parse_readings(match))))
-            amounts.update(Amount("digits", float(digits)) for digits in _DIGITS_PATTERN.findall(match[0]))
-    plain_text = QUANTITY_PATTERN.sub(lambda match: " " if match["unit"] or match["span"] else match[0], text)
-    return frozenset(
-        {*amounts, *(Amount("count", float(digits)) for digits in _DIGITS_PATTERN.findall(plain_text))}
-    )
+    quantity_matches: dict[str, re.Match[str]] = {}
+
+    def take_quantity(match: re.Match[str]) -> str:
+        if not (match["unit"] or match["span"]):
+            return match[0]
+        quantity_matches[match[0]] = match
+        return " "
+
+    plain_text = QUANTITY_PATTERN.sub(take_quantity, text)
+    amounts.update(Amount("count", float(digits)) for digits in set(_DIGITS_PATTERN.findall(plain_text)))
+    for quantity, match in quantity_matches.items():
+        amounts.update(_convert_to_amounts(Value("number", quantity, parse_readings(match))))
+        amounts.update(Amount("digits", float(digits)) for digits in _DIGITS_PATTERN.findall(quantity))
+    return frozenset(amounts)
 
 
 def matches_any_amount(value: Value, amounts: Collection[Amount]) -> bool:
