@@ -14,7 +14,7 @@ import threading
 import time
 from collections import deque
 from collections.abc import Callable, Iterator
-from contextlib import contextmanager
+from contextlib import contextmanager, nullcontext
 from typing import Any
 from urllib.parse import urlencode
 
@@ -43,12 +43,15 @@ class Slack(Workspace):
         """Gets each call first. `refused` answers 503, and `lost` takes the call and drops its response."""
         self.copies = 1
         """How often each event, press and command is sent."""
+        self.keeps_order = False
+        """Over HTTP, send each payload only after the response to the one before. A socket keeps the order anyway."""
         self.observe_call: Callable[[str, dict[str, Any], dict[str, Any]], None] = lambda *_: None
         """Gets the method, the arguments and the reply of each call of the Web API."""
         self._history_calls: list[tuple[str, float]] = []
         self.port = 0
         self._web_api = WebApi(self, lambda: f"ws://127.0.0.1:{self.port}/link")
         self._loop = asyncio.new_event_loop()
+        self._order_lock = asyncio.Lock()
         self._acknowledged: dict[str, asyncio.Event] = {}
 
     @property
@@ -228,6 +231,7 @@ class Slack(Workspace):
             headers |= {"x-slack-retry-num": str(attempt), "x-slack-retry-reason": "http_timeout"}
         try:
             async with (
+                self._order_lock if self.keeps_order else nullcontext(),
                 ClientSession(timeout=ClientTimeout(self.patience)) as session,
                 session.post(self.installed.request_url, data=body, headers=headers) as answer,
             ):

@@ -19,6 +19,7 @@ from interlock.core.settings import Settings
 from interlock.core.store.conversations import generate_conversation_id
 from interlock.surfaces.slack.answerer import build_answer_message
 from interlock.surfaces.slack.blocks import MAX_SUMMARY_CHARACTERS, MAX_SUMMARY_LINES
+from tests.support.database.migrated import migrated
 
 SHIPPED = Path(interlock.__file__).parent / "replay" / "incidents"
 ASKER = Principal("local:reader", surface="slack")
@@ -51,7 +52,12 @@ class FirstMessage:
 def first_message_of(folder: Path, state: Path, cache: Path) -> FirstMessage:
     """What is shown first of the incident in `folder`: of its alert, or of a plain question where it has none."""
     with open_runtime(
-        Settings({}), principal=ASKER, replay=folder, state_dir=state, cache_dir=cache, environment={}
+        Settings({}),
+        principal=ASKER,
+        replay=folder,
+        state_dir=migrated(state),
+        cache_dir=cache,
+        environment={},
     ) as runtime:
         replay, conversation = runtime.replay, generate_conversation_id()
         alert = runtime.recorded_alert() if replay and replay.alert else None

@@ -68,11 +68,13 @@ def served_at(
 ) -> Iterator[tuple[SlackService, Runtime]]:
     """The service on a `replay` (the demo); `model` makes the chat model that answers, `folders` are searched too.
 
-    Events come through Socket Mode, unless `over_http` is set.
+    Events come over HTTP, in their order. With `over_http=False` they come through Socket Mode, whose listener is
+    a process that costs a CPU second.
     """
     model, folders, replay = more.pop("model", None), more.pop("folders", ()), more.pop("replay", DEMO)
     calendar = more.pop("calendar", None)
-    if more.pop("over_http", False):
+    if more.pop("over_http", True):
+        workspace.keeps_order = True
         http_settings = {"app_token": None, "signing_secret": workspace.installed.signing_secret}
         more["slack"] = {**http_settings, **more.get("slack", {})}
     with open_runtime(
@@ -134,11 +136,17 @@ class Served:
 
 
 @pytest.fixture(scope="module")
-def served(cache: Path, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Served]:
+def over_http() -> bool:
+    """How events reach `served`. A file that tests Socket Mode overrides this."""
+    return True
+
+
+@pytest.fixture(scope="module")
+def served(cache: Path, tmp_path_factory: pytest.TempPathFactory, over_http: bool) -> Iterator[Served]:
     """One service for a whole file of tests."""
     with running_slack() as workspace:
         state = tmp_path_factory.mktemp("served") / "state"
-        with served_at(furnished(workspace), state, cache) as (service, runtime):
+        with served_at(furnished(workspace), state, cache, over_http=over_http) as (service, runtime):
             yield Served(workspace, service, runtime)
 
 

@@ -16,6 +16,11 @@ from tests.surfaces.slack.conftest import Served, program
 LISTENER = b"interlock.surfaces.slack.socket_mode"
 
 
+@pytest.fixture(scope="module")
+def over_http() -> bool:
+    return False
+
+
 def listeners_of(parent: int) -> list[int]:
     """The programs that a process started to hold its connection to Slack."""
     found = []

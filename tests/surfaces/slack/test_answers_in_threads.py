@@ -21,24 +21,21 @@ pytestmark = [pytest.mark.system, pytest.mark.xdist_group("slack-answers-in-thre
 QUESTION = "what is wrong in checkout?"
 
 
-def test_a_mention_is_answered_in_its_thread_and_short_enough_for_a_phone(served: Served) -> None:
+@pytest.fixture(scope="module")
+def over_http() -> bool:
+    return False
+
+
+def test_an_answer_fits_a_phone_and_what_it_rests_on_is_shown_to_who_taps(served: Served) -> None:
     asked = served.slack.say("UANA", "COPS", "<@U0BOT> why does checkout fail?")
-    text = shown(served.answer("COPS", asked))
+    answer = served.answer("COPS", asked)
+    text = shown(answer)
     assert "feature-store" in text
     assert "since 02:49 UTC" in text
     assert text.count("Next:") == 1 and "job-failed.md" not in text
     assert len(text.split("\n")) <= 13
     assert len(text) <= 1_100
     served.slack.until(lambda: len(served.slack.thread("COPS", asked)) == 1)
-
-
-def test_a_next_step_below_the_brief_is_not_repeated(served: Served) -> None:
-    assert served.ask("what is broken?").count("Next:") == 1
-
-
-def test_what_the_answer_rests_on_is_one_tap_away_and_shown_to_who_taps(served: Served) -> None:
-    asked = served.slack.say("UANA", "COPS", "<@U0BOT> why does checkout fail?")
-    answer = served.answer("COPS", asked)
     for label, words in (("Evidence", "OOMKilled"), ("Timeline", "02:49:30"), ("Runbook", "OOMKilled")):
         served.slack.press("UBO", answer, label)
         told = served.slack.until(
@@ -49,13 +46,23 @@ def test_what_the_answer_rests_on_is_one_tap_away_and_shown_to_who_taps(served: 
         assert words in shown(told)
 
 
-def test_another_person_goes_on_in_the_thread_as_themselves_and_both_count_as_requesters(
-    served: Served,
-) -> None:
+def test_a_next_step_below_the_brief_is_not_repeated(served: Served) -> None:
+    assert served.ask("what is broken?").count("Next:") == 1
+
+
+def test_another_person_goes_on_in_our_thread_as_themselves_and_talk_is_no_question(served: Served) -> None:
+    foreign_root = served.slack.say("UANA", "COPS", "lunch")
+    served.slack.say("UBO", "COPS", "pizza?", thread=foreign_root)
     asked = served.slack.say("UANA", "COPS", f"<@U0BOT> {QUESTION}")
     first = served.answer("COPS", asked)
+    served.slack.say("UBO", "COPS", "I will have a look", thread=asked)
+    served.slack.say("UBO", "COPS", "<@UANA> are you on it?", thread=asked)
     served.slack.say("UBO", "COPS", "and in ml-platform?", thread=asked)
-    served.slack.until(lambda: served.answer("COPS", asked)["ts"] != first["ts"])
+    served.settled()
+    assert served.slack.thread("COPS", foreign_root) == []
+    earlier, later = served.slack.thread("COPS", asked)
+    assert earlier["ts"] == first["ts"]
+    assert "ml-platform" in shown(later)
     threads = ThreadStore(served.runtime.store, SystemClock())
     conversation = threads.find_conversation_id(Thread("COPS", asked))
     newest = served.runtime.conversations.find_latest_turn(conversation)
@@ -64,25 +71,6 @@ def test_another_person_goes_on_in_the_thread_as_themselves_and_both_count_as_re
     assert {"person:ana", "slack:T0LOCAL/UANA", "person:bo", "slack:T0LOCAL/UBO"} == {
         *threads.list_speakers(conversation)
     }
-
-
-def test_what_people_say_to_each_other_in_a_thread_is_no_question(served: Served) -> None:
-    asked = served.slack.say("UANA", "COPS", f"<@U0BOT> {QUESTION}")
-    first = served.answer("COPS", asked)
-    served.slack.say("UBO", "COPS", "I will have a look", thread=asked)
-    served.slack.say("UBO", "COPS", "<@UANA> are you on it?", thread=asked)
-    served.slack.say("UANA", "COPS", "and how many nodes?", thread=asked)
-    last = served.slack.until(lambda: (m := served.answer("COPS", asked))["ts"] != first["ts"] and m)
-    assert [m["ts"] for m in served.slack.thread("COPS", asked)] == [first["ts"], last["ts"]]
-
-
-def test_a_question_mark_in_a_thread_that_is_none_of_ours_is_left_alone(served: Served) -> None:
-    root = served.slack.say("UANA", "COPS", "lunch")
-    served.slack.say("UBO", "COPS", "pizza?", thread=root)
-    asked = served.slack.say("UANA", "COPS", f"<@U0BOT> {QUESTION}")
-    served.answer("COPS", asked)
-    served.slack.until(lambda: served.service.workers.inbox.count_unfinished_deliveries() == 0)
-    assert served.slack.thread("COPS", root) == []
 
 
 def test_a_direct_message_is_answered_there(served: Served) -> None:

@@ -78,22 +78,16 @@ def test_questions_share_one_rate_of_status_updates(served):
 
 
 @pytest.mark.system
-def test_an_answer_has_at_most_three_buttons_and_its_evidence_has_the_cited_lines(served):
-    root = served.slack.say("UANA", "COPS", "<@U0BOT> why does checkout fail?")
+def test_a_report_has_a_chart_and_at_most_three_buttons_and_its_evidence_has_the_cited_lines(served):
+    root = served.slack.say("UANA", "COPS", "<@U0BOT> why does checkout-api fail?")
     answer = served.answer("COPS", root)
+    assert "data_visualization" in [block["type"] for block in checked_blocks(answer["blocks"])]
     *buttons, menu = checked_blocks(answer["blocks"])[-1]["elements"]
     assert 1 <= len(buttons) <= 3 and all(len(option["value"]) <= 150 for option in menu["options"])
     served.slack.press("UBO", answer, "Evidence")
     (evidence,) = served.slack.until(lambda: served.slack.answers)
     assert checked_blocks(evidence["blocks"])
     assert "OOMKilled" in shown(evidence) and "512Mi" in shown(evidence) and len(shown(evidence)) < 5_000
-
-
-@pytest.mark.system
-def test_a_report_has_a_chart_of_its_symptom(served):
-    root = served.slack.say("UANA", "COPS", "<@U0BOT> why does checkout-api fail?")
-    answer = served.answer("COPS", root)
-    assert "data_visualization" in [block["type"] for block in checked_blocks(answer["blocks"])]
 
 
 @pytest.mark.system

@@ -28,6 +28,7 @@ from tests.fakes.slack_server import running_slack
 from tests.fakes.slack_workspace import TEAM
 from tests.support.database.migrated import migrated
 from tests.surfaces.slack.conftest import Served, furnished, settings_for
+from tests.surfaces.slack.http_events import route_http_events
 
 pytestmark = pytest.mark.system
 
@@ -54,8 +55,9 @@ def served(cache: Path, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Se
         made = sections(kube.url, bundle(home / "policy"), url=PAGE)
         made["identity"]["people"]["person:ana"] += [f"slack:{TEAM}/UANA", f"slack:{TEAM}/UANA2"]
         made["identity"]["people"]["person:bo"] += [f"slack:{TEAM}/UBO"]
+        http_settings = {"app_token": None, "signing_secret": slack.installed.signing_secret}
         with open_runtime(
-            Settings({**made, "slack": settings_for(slack)["slack"]}),
+            Settings({**made, "slack": settings_for(slack, slack=http_settings)["slack"]}),
             principal=Principal("local:ana"),
             state_dir=migrated(home / "state"),
             cache_dir=cache,
@@ -65,7 +67,8 @@ def served(cache: Path, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Se
             service = open_slack_service(runtime)
             service.start()
             try:
-                yield Served(slack, service, runtime)
+                with route_http_events(slack, service.app):
+                    yield Served(slack, service, runtime)
             finally:
                 service.shut_down()
 

@@ -4,7 +4,6 @@ import re
 from contextlib import contextmanager
 from dataclasses import dataclass, field
 from datetime import UTC, datetime
-from functools import partial
 
 import pytest
 
@@ -27,11 +26,6 @@ from tests.surfaces.slack.conftest import Served
 
 PNG = b"\x89PNG\r\n\x1a\npixels"
 NO_PICTURES = '@id("no-pictures") forbid(principal, action == Interlock::Action::"send", resource) when { context.purpose == "picture" };'
-
-
-@pytest.fixture
-def serving(serving):
-    return partial(serving, over_http=True)
 
 
 @dataclass

@@ -49,8 +49,15 @@ def test_the_offer_and_the_card_show_the_end_and_the_requester_ends_it_early(tea
     assert team.kube.annotations("shop", "web")["note"] == "before"
 
 
-def test_the_button_and_the_model_ask_to_keep_a_change(team):
+def test_a_reminder_names_the_end_and_the_button_and_the_model_ask_to_keep_the_change(team):
     change = make_timed_change(team)
+    with team.runtime.approvals.change_store.open_transaction(change.id) as transaction:
+        ending = transaction.row.ending.model_copy(update={"announced_at": change.requested_at})
+        transaction.store_ending(ending, due_at=ending.at)
+        transaction.notify_conversations(transaction.row.state, "")
+    wait_for_text(team, "Reminder for ")
+    wait_for_text(team, f") goes back by itself at {ending.at:%Y-%m-%d %H:%M} UTC.")
+
     prolonging = {"action": "keep-change", "args": {"change": change.id, "until": "4h"}, "reason": "not done"}
     team.say("ana", "@interlock two more hours", calls=[("request_change", prolonging)])
     wait_for_text(team, f"eep {change.id} for another 4h]")
@@ -75,16 +82,6 @@ def test_a_skipped_return_reaches_the_requester_and_the_approver_without_a_threa
     team.slack.until(lambda: len(list_notices()) == 2)
     assert len({message["channel"] for message in list_notices()}) == 2
     assert all("[Request the undo" in shown(message) for message in list_notices())
-
-
-def test_the_reminder_names_the_requester_and_the_change(team):
-    change = make_timed_change(team)
-    with team.runtime.approvals.change_store.open_transaction(change.id) as transaction:
-        ending = transaction.row.ending.model_copy(update={"announced_at": change.requested_at})
-        transaction.store_ending(ending, due_at=ending.at)
-        transaction.notify_conversations(transaction.row.state, "")
-    wait_for_text(team, "Reminder for ")
-    wait_for_text(team, f") goes back by itself at {ending.at:%Y-%m-%d %H:%M} UTC.")
 
 
 def test_a_held_rollout_reaches_the_requester_and_the_approver(team):

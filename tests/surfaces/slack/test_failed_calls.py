@@ -1,6 +1,7 @@
 """Whichever call of Slack fails or is repeated, a conversation ends as it does without a fault.
 
-The calls come from a recorded run, so a new call is covered. One run breaks the n-th call of every step.
+The calls come from a recorded run, so a new call is covered. One run breaks the n-th call of every step, so
+the longest step decides how many runs there are.
 """
 
 import re
@@ -54,7 +55,7 @@ class Conversation:
         root = self.take_step(lambda: service.say("ana", "note one on web", build_note_request("one")))
         self.take_step(lambda: service.press("ana", "Request"))
         self.take_step(lambda: execute_change(team, team.list_changes()[0]))
-        service.slack.say("UBO", "COPS", "Is two better, Cy?", thread=root)
+        self.take_step(lambda: service.slack.say("UBO", "COPS", "Is two better, Cy?", thread=root))
         self.take_step(lambda: service.say("ana", "note two on web", build_note_request("two"), thread=root))
         self.take_step(lambda: service.press("ana", "Request"))
         self.take_step(lambda: service.say("ana", "stop", thread=root))

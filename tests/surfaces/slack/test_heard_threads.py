@@ -121,7 +121,7 @@ def test_a_follow_up_can_cite_the_diagnosis_of_the_alert_but_takes_no_verdict_fr
         citation = re.search(r"(\[E\d+\]) diagnose", prompts[-1])[1]
         return Says(f"feature-store is killed for memory {citation}.")
 
-    with serving(model=lambda: ScriptedModel(script=cite_diagnosis), over_http=True, **CHANNEL) as (
+    with serving(model=lambda: ScriptedModel(script=cite_diagnosis), **CHANNEL) as (
         service,
         runtime,
     ):
@@ -279,8 +279,7 @@ def test_released_settings_send_only_the_first_reply_to_a_question(start_team):
 
 
 @pytest.mark.parametrize("hear_replies", [True, False])
-@pytest.mark.parametrize("continues_channel", [True, False])
-def test_a_private_link_needs_the_setting_and_a_direct_message(start_team, hear_replies, continues_channel):
+def test_a_private_link_needs_the_setting_and_a_direct_message(start_team, hear_replies):
     team = start_team(hear_replies=hear_replies, extra_policy=BO_READS_NO_OBJECT)
     team.say("ana", "@interlock show web", **WEB_SCRIPT)
     private_answer = next(message for message in team.slack.messages if message["channel"].startswith("D"))
@@ -289,9 +288,11 @@ def test_a_private_link_needs_the_setting_and_a_direct_message(start_team, hear_
     team.say("ana", "the merchant is northwind")
     link = format_thread_link(team)
     team.channel = private_answer["channel"]
-    team.root = private_answer["ts"] if continues_channel else ""
-    team.say("ana", f"is it related to {link}")
-    assert ("northwind" in team.model.prompts[-1]) is hear_replies
+    for root in (private_answer["ts"], ""):
+        team.root = root
+        team.model.prompts.clear()
+        team.say("ana", f"is it related to {link}")
+        assert ("northwind" in team.model.prompts[-1]) is hear_replies
 
 
 @pytest.mark.parametrize("is_remark", [True, False])
@@ -370,17 +371,17 @@ def test_if_no_model_can_judge_only_a_question_is_answered(start_team):
     assert (len(team.model.judgement_prompts), len(team.list_replies())) == (2, 2)
 
 
-@pytest.mark.parametrize("name", NAMES)
 @pytest.mark.parametrize("extra_policy", ["", BO_READS_NO_OBJECT], ids=["open", "restricted"])
-def test_earlier_evidence_needs_the_rights_of_the_asker_and_the_audience(start_team, name, extra_policy):
+def test_earlier_evidence_needs_the_rights_of_the_asker_and_the_audience(start_team, extra_policy):
     team = start_team(extra_policy=extra_policy)
     team.kube.add("shop", "web", note="zurich")
     team.say("ana", "@interlock hello there")
     team.say("ana", "show the deployment", **WEB_SCRIPT)
-    team.say(name, "@interlock once more", answer="web has 2 replicas [LAST].")
-    assert ("zurich" in team.model.prompts[-1]) is not bool(extra_policy)
-    for citation in read_last_answer(team)["evidence"]:
-        assert team.runtime.evidence.get(citation["ref"], Principal(f"person:{name}"))
+    for name in NAMES:
+        team.say(name, f"@interlock once more for {name}", answer="web has 2 replicas [LAST].")
+        assert ("zurich" in team.model.prompts[-1]) is not bool(extra_policy), name
+        for citation in read_last_answer(team)["evidence"]:
+            assert team.runtime.evidence.get(citation["ref"], Principal(f"person:{name}"))
 
 
 @pytest.mark.parametrize(

@@ -78,15 +78,15 @@ def test_a_refusal_that_slack_cannot_show_in_the_channel_comes_as_a_direct_messa
 
 
 @pytest.mark.system
-@pytest.mark.parametrize("team", ["TOTHER", "E0ORG", None])
-def test_a_member_in_enterprise_grid_is_one_whatever_their_team_id(served: Served, team: str | None) -> None:
+def test_a_member_in_enterprise_grid_is_one_whatever_their_team_id(served: Served) -> None:
     grid: dict[str, Any] = {"enterprise_id": "E0ORG", "teams": ["TOTHER", TEAM]}
-    user = served.slack.add_user(
-        f"W{team}".upper(), email="bo@example.com", team_id=team, enterprise_user=grid
-    )
-    channel = served.slack.add_channel(f"C{user}", "UANA", user, "U0BOT")
-    for who in (user, "UANA"):  # as the asker, and as a reader of somebody else's answer
-        asked = served.slack.say(who, channel, f"<@U0BOT> {QUESTION}")
+    users = [
+        served.slack.add_user(f"W{team}".upper(), email="bo@example.com", team_id=team, enterprise_user=grid)
+        for team in ("TOTHER", "E0ORG", None)
+    ]
+    channel = served.slack.add_channel("CGRID", "UANA", *users, "U0BOT")
+    for user in users:  # Each one asks, and reads the answers of the other two.
+        asked = served.slack.say(user, channel, f"<@U0BOT> {QUESTION}")
         served.settled()
         assert ["checkout-api fails" in shown(each) for each in served.slack.thread(channel, asked)] == [True]
 

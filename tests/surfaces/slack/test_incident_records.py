@@ -119,7 +119,6 @@ def open_channel(slack, serving, tmp_path):
         policy = bundle(tmp_path / "policy", extra=TRIAGE_READS + SERVICES_SEND + rules)
         with serving(
             **CHANNEL,
-            over_http=True,
             model=lambda: ScriptedModel(script=read_channel_first(write_reply)),
             policy={"bundle": str(policy)},
             approvals={"enabled": True, "url": PAGE},

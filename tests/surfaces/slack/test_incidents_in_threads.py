@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-from functools import partial
-
 import pytest
 
 from evals.scripted import Says, ScriptedModel
@@ -16,11 +14,6 @@ from tests.fakes.slack_server import Slack
 from tests.support.git_files import commit_files
 from tests.support.slack_incidents import CHANNEL, post_alerts
 from tests.surfaces.slack.conftest import Serving
-
-
-@pytest.fixture
-def serving(serving):
-    return partial(serving, over_http=True)
 
 
 @pytest.mark.system

@@ -47,7 +47,6 @@ class MergeChat:
         options = {
             "replay": None,
             "calendar": self.clock,
-            "over_http": True,
             "folders": [self.folder / "gitops"],
         }
         with self.serving(**options, **settings) as (self.service, self.runtime):

@@ -50,24 +50,21 @@ def wait_for_notice(team, text):
     team.slack.until(lambda: any(text in shown(notice) for notice in team.slack.answers))
 
 
-@pytest.mark.parametrize(
-    ("asker", "call", "whose"),
-    [
-        ("ana", build_label_request("api"), "Your request"),
-        ("bo", build_note_request("256Mi"), "A colleague's request"),
-        ("bo", build_label_request("api"), ""),
-        ("ana", build_label_request("web"), ""),
-    ],
-)
-def test_an_offer_names_the_open_requests_of_its_person_or_target(team, asker, call, whose):
+def test_an_offer_names_the_open_requests_of_its_person_or_target(team):
     team.request("ana", "@interlock label web", calls=[build_label_request("web")])
     (change,) = team.list_changes()
-    team.say(asker, "@interlock no, I meant this", calls=[call])
-    reply = team.list_replies()[-1]
-    assert "[Request: " in reply
-    assert (f"{whose} {change.id} (label web) is still open" in reply) == bool(whose)
-    assert (f"[Withdraw {change.id}]" in reply) == bool(whose)
-    assert read_last_answer(team).get("open_requests", []) == [change.id] * bool(whose)
+    for asker, call, whose in [
+        ("ana", build_label_request("web"), ""),
+        ("bo", build_label_request("api"), ""),
+        ("bo", build_note_request("256Mi"), "A colleague's request"),
+        ("ana", build_label_request("api"), "Your request"),
+    ]:
+        team.say(asker, "@interlock no, I meant this", calls=[call])
+        reply = team.list_replies()[-1]
+        assert "[Request: " in reply
+        assert (f"{whose} {change.id} (label web) is still open" in reply) == bool(whose)
+        assert (f"[Withdraw {change.id}]" in reply) == bool(whose)
+        assert read_last_answer(team).get("open_requests", []) == [change.id] * bool(whose)
 
 
 def test_only_its_requester_withdraws_it_with_the_button(team):
@@ -132,15 +129,13 @@ def test_a_declined_watch_may_be_tried_once_more(team):
     assert ["nothing to wait for" in result for result in results] == [True, True, False]
 
 
-@pytest.mark.parametrize(("asker", "has_button"), [("ana", True), ("cy", False)])
-def test_an_offer_points_to_its_equal_request_and_has_a_button_only_if_a_press_counts(
-    team, asker, has_button
-):
-    for name in ("ana", "bo"):
-        team.request(name, "@interlock label web", calls=[build_label_request("web")])
+def test_an_offer_points_to_its_equal_request_and_has_a_button_only_if_a_press_counts(team):
+    team.request("ana", "@interlock label web", calls=[build_label_request("web")])
+    team.request("bo", "@interlock label web", calls=[build_label_request("web")])
     change = team.list_changes()[-1]
-    team.root = ""
-    team.say(asker, "@interlock please label web", calls=[build_label_request("web")])
-    reply = team.list_replies()[-1]
-    assert f"{change.id} already asks for this" in reply
-    assert ("[Request: " in reply) == has_button
+    for asker, has_button in (("ana", True), ("cy", False)):
+        team.root = ""
+        team.say(asker, "@interlock please label web", calls=[build_label_request("web")])
+        reply = team.list_replies()[-1]
+        assert f"{change.id} already asks for this" in reply
+        assert ("[Request: " in reply) == has_button

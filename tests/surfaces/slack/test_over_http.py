@@ -25,6 +25,7 @@ from interlock.surfaces.service.server import build_service_uvicorn_config, open
 from interlock.surfaces.slack.manifest import EVENTS_PATH, build_app_manifest
 from tests.fakes.slack_rules import shown
 from tests.fakes.slack_server import Slack, running_slack
+from tests.support.database.migrated import migrated
 from tests.surfaces.slack.conftest import DEMO, furnished, settings_for
 
 JSON = {"content-type": "application/json"}
@@ -52,7 +53,7 @@ def serving_http(slack: Slack, store: Path | str, cache: Path, port: int = 0, **
         Settings(settings_for(slack, slack=more)),
         principal=Principal("local:tester"),
         replay=DEMO,
-        state_dir=Path(store),
+        state_dir=migrated(Path(store)),
         cache_dir=cache,
         environment={},
     ) as runtime:

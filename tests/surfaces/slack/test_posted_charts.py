@@ -28,7 +28,9 @@ def test_the_chart_of_before_and_after_a_fix_is_posted_once(slack, tmp_path, cac
     shop = Shop()
     with changing_kube() as kube, served(shop.answer_query) as url:
         settings = sections(kube.url, bundle(tmp_path)) | settings_for(
-            slack, metrics={"sources": {"main": {"url": url}}}
+            slack,
+            slack={"app_token": None, "signing_secret": slack.installed.signing_secret},
+            metrics={"sources": {"main": {"url": url}}},
         )
         with opened(
             tmp_path, cache, settings, None, lambda: ScriptedModel(script=shop.reply)

@@ -107,28 +107,34 @@ def test_talk_never_bars_an_approver(start_team, seed):
         ("requesters_per_change", False, False),
     ],
 )
-def test_a_key_for_a_removed_rule_refuses_the_press_and_names_the_step(
+def test_a_key_for_a_removed_rule_turns_off_only_the_requests_from_chat(
     start_team, access, name, value, is_refused
 ):
     team = start_team({name: value}, access=access)
-    team.request("ana", "@interlock set it", calls=[build_note_request("value-1")])
-    assert team.list_offered_notes() == ["value-1"]
-    assert (team.list_changes() == []) is is_refused
-    assert (f"must remove `{name}" in str(team.slack.calls)) is is_refused
+    client = team.runtime.approvals.change_client
+    if is_refused:
+        with pytest.raises(PolicyDenied) as refusal:
+            client.require_press_rule()
+        assert f"must remove `{name}" in refusal.value.hint
+    else:
+        client.require_press_rule()
     [finding] = check_press_rule(team.runtime.settings)
     assert (finding.state == "warn" and name in finding.hint) is is_refused
     assert "somebody who only talked can approve" in finding.detail + finding.hint
-    change = team.runtime.approvals.change_client.request_change(Principal(ANA), "annotate", ARGS, reason="x")
-    assert change.state == "PROPOSED"
+    assert client.request_change(Principal(ANA), "annotate", ARGS, reason="x").state == "PROPOSED"
 
 
-@pytest.mark.parametrize("request_change", [request_undo, request_stale_change_again])
-def test_such_a_key_also_refuses_an_undo_and_a_repetition(start_team, request_change):
+def test_such_a_key_refuses_a_press_an_undo_and_a_repetition(start_team):
     team = start_team({"request_by_press": False})
+    team.request("ana", "@interlock set it", calls=[build_note_request("value-1")])
+    assert team.list_offered_notes() == ["value-1"]
+    assert team.list_changes() == []
+    assert "must remove `request_by_press" in str(team.slack.calls)
     change = team.runtime.approvals.change_client.request_change(Principal(ANA), "annotate", ARGS, reason="x")
     execute_change(team, change)
-    with pytest.raises(PolicyDenied, match="request-by-press"):
-        request_change(team.runtime, Principal(ANA), change.id)
+    for request_change in (request_undo, request_stale_change_again):
+        with pytest.raises(PolicyDenied, match="request-by-press"):
+            request_change(team.runtime, Principal(ANA), change.id)
 
 
 def request_note(team, name, note):

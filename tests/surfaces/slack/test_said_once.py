@@ -25,8 +25,14 @@ pytestmark = pytest.mark.xdist_group("slack-said-once")
 QUESTION = "what is wrong in checkout?"
 
 
+@pytest.fixture(scope="module")
+def over_http() -> bool:
+    return False
+
+
 @pytest.mark.system
-def test_an_event_that_is_delivered_again_is_answered_once(served: Served) -> None:
+def test_an_event_that_is_delivered_again_is_answered_once_despite_a_rate_limit(served: Served) -> None:
+    served.slack.limit("chat.postMessage", 1, 1)
     asked = served.slack.say("UANA", "COPS", "no question yet")
     event = {
         "type": "app_mention",
@@ -37,7 +43,8 @@ def test_an_event_that_is_delivered_again_is_answered_once(served: Served) -> No
     }
     for _ in range(3):
         served.slack.deliver(event, key="Ev-again")
-    served.answer("COPS", asked)
+    assert "checkout-api fails" in shown(served.answer("COPS", asked))
+    assert [m for m, _ in served.slack.calls].count("chat.postMessage 429") == 2
     served.slack.until(lambda: [key for key, _ in served.slack.delivered].count("Ev-again") == 3)
     served.slack.until(lambda: served.service.workers.inbox.count_unfinished_deliveries() == 0)
     assert len(served.slack.thread("COPS", asked)) == 1
@@ -51,14 +58,6 @@ def test_a_message_whose_answer_was_lost_is_found_again_and_not_repeated(served:
     served.slack.until(lambda: served.service.workers.inbox.count_unfinished_deliveries() == 0)
     assert [m for m, _ in served.slack.calls].count("conversations.replies") >= 1
     assert len(served.slack.thread("COPS", asked)) == 1
-
-
-@pytest.mark.system
-def test_a_rate_limit_is_waited_for(served: Served) -> None:
-    served.slack.limit("chat.postMessage", 1, 1)
-    asked = served.slack.say("UANA", "COPS", f"<@U0BOT> {QUESTION}")
-    assert "checkout-api fails" in shown(served.answer("COPS", asked))
-    assert [m for m, _ in served.slack.calls].count("chat.postMessage 429") == 2
 
 
 @pytest.mark.system
@@ -86,7 +85,7 @@ def test_many_threads_at_once_are_answered_each_in_its_own(
     small = (
         SmallCluster().workload("web", "shop").write(tmp_path / "cluster")
     )  # each question looks at it first
-    with serving(model=lambda: ScriptedModel(script=echoes), replay=small) as (service, _):
+    with serving(model=lambda: ScriptedModel(script=echoes), replay=small, over_http=False) as (service, _):
         threads = []
         for n in range(thread_count):
             channel = channels[n % 4]

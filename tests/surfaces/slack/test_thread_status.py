@@ -23,7 +23,7 @@ def list_replies_to(slack, service, user, root, *texts):
 def test_a_member_gets_the_status_once_unless_they_mention_the_bot(slack, serving, account):
     slack.add_user("UNEW", name="Dee", email="dee@example.org", **account)
     slack.add_channel("COPS", "UANA", "UNEW", "U0BOT")
-    with serving(over_http=True, **CHANNEL) as (service, runtime):
+    with serving(**CHANNEL) as (service, runtime):
         post_alerts(runtime, alert())
         root = slack.messages[0]["ts"]
         list_replies_to(slack, service, "UANA", root, "looking")
@@ -40,7 +40,7 @@ def test_a_member_gets_the_status_once_unless_they_mention_the_bot(slack, servin
 def test_a_person_of_another_company_gets_no_status(slack, serving):
     slack.add_user("UFAR", team_id="TFAR")
     slack.add_channel("COPS", "UANA", "UFAR", "U0BOT")
-    with serving(over_http=True, **CHANNEL) as (service, runtime):
+    with serving(**CHANNEL) as (service, runtime):
         post_alerts(runtime, alert())
         (reply,) = list_replies_to(slack, service, "UFAR", slack.messages[0]["ts"], "ETA?", "<@U0BOT> ETA?")
     assert reply.startswith("Sorry, ")

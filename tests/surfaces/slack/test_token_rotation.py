@@ -35,8 +35,8 @@ def renewals(slack: Slack) -> int:
 @pytest.mark.system
 def test_questions_are_answered_day_after_day_and_after_a_restart(slack: Slack, serving: Serving) -> None:
     tokens = slack.rotation.settings()
-    for _ in range(2):
-        with serving(slack=tokens) as started:
+    for over_http in (False, True):
+        with serving(slack=tokens, over_http=over_http) as started:
             slack.rotation.expire()
             assert "checkout-api fails" in Served(slack, *started).ask("what is wrong in checkout?")
     assert renewals(slack) == 2

@@ -68,7 +68,7 @@ def watching(slack: Slack, serving: Serving, kube: ChangingKube) -> Any:
     @contextmanager
     def start(replay: Path | None = None, **more: Any) -> Iterator[Watching]:
         clusters = {} if replay else {"clusters": {"named": {"toy": {"url": kube.url}}}}
-        with serving(replay=replay, calendar=calendar, over_http=True, **clusters, **more) as (
+        with serving(replay=replay, calendar=calendar, **clusters, **more) as (
             service,
             runtime,
         ):
@@ -286,7 +286,6 @@ def keep_an_eye_on_web(watching: Any, kube: ChangingKube, shop: Shop) -> Iterato
     ("event", "words"),
     [
         ("nothing", "All clear: in 8 checks, orders_waiting was never above 10"),
-        ("nothing", "Highest: 1."),
         ("restart", "Container app of pod web-1 restarted at"),
         ("errors", "orders_waiting: 900"),
         ("failed read", "I cannot say whether that happened: 1 of 8 checks could not read everything."),
@@ -313,6 +312,7 @@ def test_one_message_watches_restarts_and_a_metric_until_an_end(
             posts += chat.after(minutes=4)
     (post,) = posts
     assert words in shown(post) and " ended " in shown(post)
+    assert event != "nothing" or "Highest: 1." in shown(post)
     assert post["channel"] == "COPS" and post["thread_ts"]
 
 

@@ -139,21 +139,15 @@ def test_people_who_are_copied_in_are_no_part_of_the_question(served: Served) ->
     assert "checkout-api fails" in answer
 
 
-@pytest.mark.parametrize("added", ["", " Thanks"], ids=["same words", "other words"])
-def test_an_edit_is_no_second_question(served: Served, added: str) -> None:
+def test_neither_an_edit_nor_a_question_mark_in_a_link_is_a_second_question(served: Served) -> None:
     asked = served.slack.say("UANA", "COPS", f"<@U0BOT> {QUESTION}")
     served.answer("COPS", asked)
-    served.slack.edit(asked, f"<@U0BOT> {QUESTION}{added}")
-    served.settled()
-    assert len(served.slack.thread("COPS", asked)) == 1
-
-
-def test_a_question_mark_in_a_link_is_no_question(served: Served) -> None:
-    asked = served.slack.say("UANA", "COPS", f"<@U0BOT> {QUESTION}")
-    served.answer("COPS", asked)
-    served.slack.say(
-        "UBO", "COPS", "dashboard: <https://grafana.example/d/a?orgId=1&amp;from=now-1h>", thread=asked
-    )
+    for added in ("", " Thanks"):
+        served.slack.edit(asked, f"<@U0BOT> {QUESTION}{added}")
+        served.settled()
+        assert len(served.slack.thread("COPS", asked)) == 1
+    link = "<https://grafana.example/d/a?orgId=1&amp;from=now-1h>"
+    served.slack.say("UBO", "COPS", f"dashboard: {link}", thread=asked)
     served.settled()
     assert len(served.slack.thread("COPS", asked)) == 1
 
