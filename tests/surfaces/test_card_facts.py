@@ -44,6 +44,16 @@ def request_action(action):
         return FORGE_REQUESTS[action](gate, forge)
 
 
+@pytest.fixture(scope="module", params=list_plain_actions())
+def action(request):
+    return request.param
+
+
+@pytest.fixture(scope="module")
+def change(action):
+    return request_action(action)
+
+
 def read_page(change, present_state):
     view = ChangePageView(
         Site(APPROVALS_NAV_ITEMS),
@@ -79,9 +89,7 @@ def list_slack_facts(change):
     return [*facts, *card.other_warnings]
 
 
-@pytest.mark.parametrize("action", list_plain_actions())
-def test_slack_says_each_change_in_one_sentence_with_its_place_and_names_no_state(action):
-    change = request_action(action)
+def test_slack_says_each_change_in_one_sentence_with_its_place_and_names_no_state(action, change):
     (sentence,) = [line for line in format_request_lines(change, DisplayNames()) if " asks to " in line]
     if not change.card.preview:
         assert f" on {change.cluster}" in sentence and change.namespace in sentence
@@ -94,9 +102,7 @@ def test_slack_says_each_change_in_one_sentence_with_its_place_and_names_no_stat
         assert len(shown(message).splitlines()) <= 10
 
 
-@pytest.mark.parametrize("action", list_plain_actions())
-def test_every_route_shows_each_fact_and_says_first_that_the_trouble_has_ended(action):
-    change = request_action(action)
+def test_every_route_shows_each_fact_and_says_first_that_the_trouble_has_ended(change):
     need = {**change.card.need, "groups": ["treasury"], "quorum": 3}
     change = replace(change, card=replace(change.card, need=need, quorum="3 people, with one of treasury"))
     for has_ended in (False, True):

@@ -49,13 +49,17 @@ def test_what_a_proxy_passes_on_is_not_the_user_of_this_machine(
         assert client.get(WHO).status_code == status
 
 
-@pytest.mark.parametrize(("site", "dest", "status"), [
-    ("cross-site", "image", 403), ("same-site", "script", 403), ("cross-site", "document", 200), ("same-origin", "empty", 200),
-])  # fmt: skip
-def test_another_site_cannot_make_the_browser_ask(serve: Serve, site: str, dest: str, status: int) -> None:
+def test_another_site_cannot_make_the_browser_ask(serve: Serve) -> None:
+    status_by_fetch = {
+        ("cross-site", "image"): 403,
+        ("same-site", "script"): 403,
+        ("cross-site", "document"): 200,
+        ("same-origin", "empty"): 200,
+    }
     with serve() as service, service.client() as client:
-        headers = {"sec-fetch-site": site, "sec-fetch-dest": dest}
-        assert client.get(WHO, headers=headers).status_code == status
+        for (site, destination), status in status_by_fetch.items():
+            headers = {"sec-fetch-site": site, "sec-fetch-dest": destination}
+            assert client.get(WHO, headers=headers).status_code == status, headers
 
 
 def test_with_a_provider_configured_a_request_without_proof_is_401(serve: Serve, provider: Any) -> None:
@@ -76,19 +80,15 @@ def test_the_providers_token_is_a_person_under_their_canonical_id(serve: Serve, 
         assert said == {"principal": "person:ana", "came_by": "oidc:ana", "known": True, "scopes": ["*"]}
 
 
-@pytest.mark.parametrize(
-    "header", ["Bearer x.y.z", "Bearer", "Basic YW5hOnB3", "Bearer ilk_000000000000_" + "A" * 43]
-)
-def test_a_proof_that_does_not_hold_is_401_even_beside_a_good_session(
-    serve: Serve, provider: Any, header: str
-) -> None:
+def test_a_proof_that_does_not_hold_is_401_even_beside_a_good_session(serve: Serve, provider: Any) -> None:
     identity = oidc(provider, client_id="interlock")
     with serve({"public_url": "http://localhost"}, identity=identity) as service, service.client() as client:
         sign_in(client, provider)
-        assert client.get(WHO).status_code == 200
-        answer = client.get(WHO, headers={"authorization": header})
-        assert answer.status_code == 401
-        assert "x.y.z" not in answer.text
+        for header in ("Bearer x.y.z", "Bearer", "Basic YW5hOnB3", "Bearer ilk_000000000000_" + "A" * 43):
+            assert client.get(WHO).status_code == 200
+            answer = client.get(WHO, headers={"authorization": header})
+            assert answer.status_code == 401, header
+            assert "x.y.z" not in answer.text
 
 
 def test_a_service_token_gets_in_for_its_scopes_alone(serve: Serve, provider: Any) -> None:
@@ -141,10 +141,11 @@ def test_a_login_ends_in_a_session_that_scripts_cannot_read(login: Any, provider
         assert client.get(WHO).status_code == 401
 
 
-@pytest.mark.parametrize("back", ["https://evil.example.com", "//evil.example.com", "/\\evil", "evil"])
-def test_a_login_never_leads_away_from_us(login: Any, provider: Any, back: str) -> None:
-    with login as service, service.client() as client:
-        assert sign_in(client, provider, back=back).headers["location"] == "/"
+def test_a_login_never_leads_away_from_us(login: Any, provider: Any) -> None:
+    with login as service:
+        for back in ("https://evil.example.com", "//evil.example.com", "/\\evil", "evil"):
+            with service.client() as client:
+                assert sign_in(client, provider, back=back).headers["location"] == "/", back
 
 
 def test_a_login_begun_elsewhere_is_refused(login: Any, provider: Any) -> None:

@@ -46,12 +46,6 @@ def test_the_health_checks_ask_for_no_setting_that_the_demo_ignores(interlock):
     assert "roles stand in for a login" in findings["changes"].detail
 
 
-def test_the_requester_continues_at_the_newest_answer(interlock):
-    interlock("ask", "--demo", QUESTION)
-    with open_demo_runtime(environment=os.environ) as runtime:
-        assert _find_page_of_role(runtime, "requester").endswith("#newest")
-
-
 def test_a_command_that_is_wider_than_the_terminal_breaks_between_its_options():
     parts = ["interlock", *list_approval_arguments("chg-0123456789ab", "3fa9c1d20b7e")]
     text = format_shell_lines(parts, 60)
@@ -65,6 +59,8 @@ def test_a_question_requests_nothing_beside_an_open_change_or_during_a_halt(
     change = request_change("rollout-restart", "acquirer")
     assert "Nothing was requested: a change is" in interlock("ask", "--demo", "is wisteria healthy?").out
     assert "Requested: " in interlock("ask", "--demo", QUESTION).out
+    with open_demo_runtime(environment=os.environ) as runtime:
+        assert _find_page_of_role(runtime, "requester").endswith("#newest")
 
     assert "interlock resume --demo" in interlock("halt", "--demo", "--reason=test").out
     result = interlock("ask", "--demo", QUESTION)

@@ -20,9 +20,8 @@ from tests.support.preloaded.program import find_preloaded_program
 pytestmark = pytest.mark.system
 
 
-def test_a_denied_fix_shows_no_recovery(interlock, decide):
-    interlock("ask", "--demo", QUESTION)
-    (change,) = list_changes(interlock)
+def test_a_denied_fix_shows_no_recovery(interlock, request_change, decide):
+    change = request_change("rollout-undo", "acquirer", "revision=1")
     denial = decide("deny", change)
     assert (denial.code, "DENIED" in denial.out, "is gone" in denial.out) == (0, True, False)
     assert decide("approve", change).code != 0

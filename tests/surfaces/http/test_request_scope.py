@@ -80,11 +80,14 @@ def service(start_replica):
         yield replica
 
 
-@pytest.fixture(params=["token", "oauth"])
-def reader(request, service, provider):
-    token = TOKENS["reader"]["token"] if request.param == "token" else provider.token(scope="interlock:read")
-    with open_client(service, token) as client:
-        yield client
+@pytest.fixture
+def readers(service, provider):
+    """Two callers without the scope: one with a token of the settings, and one with the provider's."""
+    with (
+        open_client(service, TOKENS["reader"]["token"]) as token_client,
+        open_client(service, provider.token(scope="interlock:read")) as oauth_client,
+    ):
+        yield token_client, oauth_client
 
 
 @pytest.fixture
@@ -159,15 +162,20 @@ ROUTES = {
 
 
 @pytest.mark.parametrize("route", ROUTES)
-def test_words_add_no_request_and_only_a_caller_with_the_scope_submits_their_offer(
-    service, model, reader, requester, route
-):
+def test_words_give_an_offer_and_add_no_request(service, model, readers, requester, route):
     request = build_request()
     count = count_requests(service)
-    for client in (reader, requester):
+    for client in (*readers, requester):
         model.call = ToolCall.of("request_change", **request)
         assert request["args"]["annotations"]["note"] in ROUTES[route](client).text
-    assert REFUSAL in reader.post(CHANGES, json=request).text
+    assert count_requests(service) == count
+
+
+def test_only_a_caller_with_the_scope_submits_a_request(service, readers, requester):
+    request = build_request()
+    count = count_requests(service)
+    for reader in readers:
+        assert REFUSAL in reader.post(CHANGES, json=request).text
     assert count_requests(service) == count
     requester.post(CHANGES, json=request)
     assert count_requests(service) == count + 1
@@ -189,14 +197,14 @@ def request_in_conversation(service, conversation):
     ).id
 
 
-def test_only_a_caller_with_the_scope_withdraws_in_words(service, model, reader, requester):
+def test_only_a_caller_with_the_scope_withdraws_in_words(service, model, readers, requester):
     body = {"question": WISH, "conversation": uuid4().hex}
     change_id = request_in_conversation(service, body["conversation"])
-    for client in (reader, requester):
+    for client in (*readers, requester):
         model.call = ToolCall.of("withdraw_change", change=change_id)
         response = client.post(ASK, json=body)
-        assert (change_id in list_open_ids(requester)) == (client is reader)
-        assert (REFUSAL in response.text) == (client is reader)
+        assert (change_id in list_open_ids(requester)) == (client in readers)
+        assert (REFUSAL in response.text) == (client in readers)
 
 
 def test_only_a_browser_with_the_scope_cancels_on_the_page(service, requester):

@@ -9,6 +9,8 @@ from typing import Any
 
 import pytest
 
+from interlock.core.audit.factory import read_verified_checkpoints
+from interlock.core.audit.settings import AuditSettings
 from interlock.core.clock import SystemClock
 from interlock.surfaces.auth.signins import SignInAuditor
 from interlock.surfaces.http.background import BackgroundJobs
@@ -31,9 +33,10 @@ def running(serve: Serve) -> Any:
         yield client, service.runtime
 
 
-def test_an_answer_is_the_documented_object_and_the_stream_ends_in_the_same(running: Any) -> None:
+def test_our_own_page_gets_the_documented_object_and_the_stream_ends_in_the_same(running: Any) -> None:
     client, _ = running
-    whole = client.post(ASK, json=QUESTION).json()
+    own_page = {"origin": f"http://localhost:{client.base_url.port}"}
+    whole = client.post(ASK, json=QUESTION, headers=own_page).json()
     assert "feature-store" in whole["claims"][0]["text"] and whole["claims"][0]["verified"]
     streamed = client.post(ASK, json=QUESTION, headers={"accept": "text/event-stream"})
     assert streamed.headers["content-type"].startswith("text/event-stream")
@@ -91,12 +94,6 @@ def test_a_page_of_another_origin_may_not_ask(running: Any, origin: str) -> None
     assert client.post(ASK, json=QUESTION, headers={"origin": origin}).status_code == 403
 
 
-def test_our_own_page_may_ask(running: Any) -> None:
-    client, _ = running
-    own = f"http://localhost:{client.base_url.port}"
-    assert client.post(ASK, json=QUESTION, headers={"origin": own}).status_code == 200
-
-
 def test_a_huge_body_is_refused_however_it_is_sent(serve: Serve) -> None:
     with serve({"max_body_bytes": 2_000}) as service, service.client() as client:
         big = json.dumps({"question": "x" * 5_000}).encode()
@@ -113,10 +110,11 @@ def test_a_huge_body_is_refused_however_it_is_sent(serve: Serve) -> None:
 
 
 def test_one_principal_may_not_ask_without_end(serve: Serve) -> None:
+    question = {"question": "help"}
     with serve({"questions_per_minute": 2}) as service, service.client() as client:
-        codes = [client.post(ASK, json=QUESTION).status_code for _ in range(3)]
+        codes = [client.post(ASK, json=question).status_code for _ in range(3)]
         assert codes == [200, 200, 429]
-        assert client.post(ASK, json=QUESTION).headers["retry-after"] == "60"
+        assert client.post(ASK, json=question).headers["retry-after"] == "60"
 
 
 def test_every_answer_carries_the_headers_a_browser_heeds(running: Any) -> None:
@@ -147,14 +145,11 @@ def test_metrics_count_questions_and_name_nobody(running: Any) -> None:
 
 
 def test_the_service_seals_the_record_by_itself(serve: Serve) -> None:
-    with serve() as service, service.client() as client:
-        client.post(ASK, json=QUESTION)
+    with serve() as service:
+        service.runtime.call_tool("kubernetes_list", {"kind": "nodes"})
         signins = SignInAuditor(service.runtime.audit.note, SystemClock())
         work = BackgroundJobs(service.runtime, SystemClock(), ServiceMetrics(), signins)
         run_due_jobs(work)
-        from interlock.core.audit.factory import read_verified_checkpoints
-        from interlock.core.audit.settings import AuditSettings
-
         seals, problems = read_verified_checkpoints(AuditSettings(), service.runtime.state_dir)
         assert problems == []
         assert service.runtime.audit.verify(seals).intact

@@ -20,6 +20,7 @@ from interlock.core.settings import Settings
 from interlock.surfaces.mcp.local import handshake
 from interlock.surfaces.mcp.local.catalog import derive_replies
 from interlock.surfaces.mcp.local.workspace import select_workspace_folders
+from tests.support.preloaded.program import find_preloaded_program
 from tests.surfaces.mcp.conftest import initialize, modern
 from tests.surfaces.mcp.sample_workspace import create_workspace
 
@@ -77,7 +78,7 @@ def test_invalid_settings_are_named_in_the_reply_to_a_call(
     (tmp_path / "interlock.yaml").write_text(settings_text)
     messages = [modern("tools/list"), modern("tools/call", {"name": "diagnose"})]
     process = subprocess.run(
-        [Path(sys.executable).with_name("interlock"), "mcp", "--config", "interlock.yaml"],
+        [find_preloaded_program(), "mcp", "--config", "interlock.yaml"],
         input="\n".join(message["content"] for message in messages),
         env={"HOME": str(tmp_path)},
         cwd=tmp_path,

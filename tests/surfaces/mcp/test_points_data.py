@@ -285,11 +285,9 @@ def test_point_25_who_asks_too_often_waits_and_nobody_else_does(serve: Any, wire
 
 def test_point_25_questions_over_mcp_count_with_those_over_the_api(serve: Any, wire: Any) -> None:
     with serve({"questions_per_minute": 2}) as service, service.client() as client:
-        assert (
-            client.post("/api/v1/ask", json={"question": "how many pods are in checkout?"}).status_code == 200
-        )
-        assert not wire.call(client, "ask", {"question": "how many pods are in checkout?"})["isError"]
-        said = wire.call(client, "ask", {"question": "how many pods are in checkout?"})
+        assert client.post("/api/v1/ask", json={"question": "help"}).status_code == 200
+        assert not wire.call(client, "ask", {"question": "help"})["isError"]
+        said = wire.call(client, "ask", {"question": "help"})
         assert said["isError"] and "in a minute" in said["content"][0]["text"]
 
 

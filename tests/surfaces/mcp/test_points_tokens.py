@@ -41,27 +41,18 @@ def test_point_05_without_a_token_the_401_says_where_to_get_one(serve: Any, wire
         assert said["authorization_servers"] == [provider.issuer]
 
 
-@pytest.mark.parametrize(
-    ("claims", "what"),
-    [
-        ({"exp": 1_000}, "an expired one"),
-        ({"aud": "https://other.example/mcp"}, "one for another service"),
-        ({"iss": "https://evil.example"}, "one of another issuer"),
-    ],
-)
-def test_point_05_a_token_that_does_not_hold_is_401(
-    serve: Any, wire: Any, provider: Any, claims: dict[str, Any], what: str
-) -> None:
-    token = provider.token(scope="interlock:read", **claims)
+def test_point_05_a_token_that_does_not_hold_is_401(serve: Any, wire: Any, provider: Any) -> None:
     with serve(**oidc(provider)) as service, service.client() as client:
         good = client.post(
             "/mcp", **wire.modern("tools/list", **bearer(provider.token(scope="interlock:read")))
         )
         assert good.status_code == 200
-        refused = client.post("/mcp", **wire.modern("tools/list", **bearer(token)))
-        assert refused.status_code == 401, what
-        assert 'error="invalid_token"' in refused.headers["www-authenticate"]
-        assert token not in refused.text + str(refused.headers)
+        for claims in ({"exp": 1_000}, {"aud": "https://other.example/mcp"}, {"iss": "https://evil.example"}):
+            token = provider.token(scope="interlock:read", **claims)
+            refused = client.post("/mcp", **wire.modern("tools/list", **bearer(token)))
+            assert refused.status_code == 401, claims
+            assert 'error="invalid_token"' in refused.headers["www-authenticate"]
+            assert token not in refused.text + str(refused.headers)
 
 
 def test_point_05_tokens_may_have_to_be_for_the_mcp_server_alone(
@@ -117,14 +108,14 @@ def test_point_06_the_callers_token_goes_no_further(serve: Any, wire: Any, provi
         assert all("authorization" not in one and token not in json.dumps(one) for one in heard.headers)
 
 
-@pytest.mark.parametrize("name", ["access_token", "token", "Authorization", "api_key"])
-def test_point_06_a_token_in_a_url_is_not_taken(serve: Any, wire: Any, name: str) -> None:
+def test_point_06_a_token_in_a_url_is_not_taken(serve: Any, wire: Any) -> None:
     with serve() as service, service.client() as client:
         token = service.token("person:ana", "read")
-        refused = client.post("/mcp", params={name: token}, **wire.modern("tools/list"))
-        assert refused.status_code == 400
-        beside = client.post("/mcp", params={name: "x"}, **wire.modern("tools/list", **bearer(token)))
-        assert beside.status_code == 400
+        for name in ("access_token", "token", "Authorization", "api_key"):
+            refused = client.post("/mcp", params={name: token}, **wire.modern("tools/list"))
+            assert refused.status_code == 400, name
+            beside = client.post("/mcp", params={name: "x"}, **wire.modern("tools/list", **bearer(token)))
+            assert beside.status_code == 400, name
 
 
 def test_point_07_a_token_for_reading_cannot_ask_for_a_change(serve: Any, wire: Any) -> None:

@@ -17,6 +17,7 @@ from interlock.core.identity.people import IdentityMap
 from interlock.surfaces.mcp.server import build_server
 from interlock.surfaces.mcp.settings import McpSettings
 from interlock.tools.registry import load_all_tools
+from tests.support.database.migrated import migrated
 
 ERAS = ("legacy", "2026-07-28")
 DEFAULT = [
@@ -215,7 +216,7 @@ def told_errors(tmp_path_factory: Any, cache: Any) -> Any:
         Settings({}),
         principal=person,
         replay=DEMO,
-        state_dir=tmp_path_factory.mktemp("s"),
+        state_dir=migrated(tmp_path_factory.mktemp("s")),
         cache_dir=cache,
         environment={},
     ) as runtime:
