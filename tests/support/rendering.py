@@ -8,13 +8,12 @@ import shutil
 import pytest
 
 from interlock.core.formats.file_tree import Files
-from interlock.core.redaction import Redactor
 from interlock.core.settings.load import resolve_cache_dir
 from interlock.tools.iac.rendering.basis.model import Evaluation, Target
 from interlock.tools.iac.rendering.evaluator import Evaluator
 from interlock.tools.knowledge.folders import KnowledgeSource
-from interlock.tools.knowledge.library import KnowledgeBase
 from tests.support.lanes import missing
+from tests.support.render_cache import open_caching_library, open_render_cache
 
 PATH = ":".join(
     [
@@ -44,9 +43,7 @@ def open_values(calls, tmp_path):
         for path, text in files.items():
             (tmp_path / "infra" / path).parent.mkdir(parents=True, exist_ok=True)
             (tmp_path / "infra" / path).write_bytes(text if isinstance(text, bytes) else text.encode())
-        library = KnowledgeBase(
-            [KnowledgeSource(tmp_path / "infra", exclude=exclude)], clean=Redactor().clean_text, rules="test"
-        )
+        library = open_caching_library(KnowledgeSource(tmp_path / "infra", exclude=exclude))
         runner = calls(library)
         return lambda **args: runner.call_tool("iac_values", args)
 
@@ -71,7 +68,7 @@ def evaluate_files(files, environment):
 
 def evaluate_environment(files: Files, environment: str) -> dict[Target, Evaluation]:
     """Evaluate every target of one environment."""
-    evaluator = Evaluator(files)
+    evaluator = Evaluator(files, cache=open_render_cache())
     targets = (
         target for target in evaluator.list_targets([environment]) if target.environment == environment
     )

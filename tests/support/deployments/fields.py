@@ -11,6 +11,7 @@ from typing import Any
 from interlock.tools.iac.rendering.basis.model import Evaluation, Setting
 from interlock.tools.iac.rendering.evaluator import Evaluator
 from tests.support.deployments.oracle import Document, Rendering
+from tests.support.render_cache import open_render_cache
 
 Fields = dict[tuple[str, str], Any]
 INPUT_SUBJECTS = ("values", "state values")
@@ -35,7 +36,7 @@ class Outcome:
 
 
 def evaluate_tree(files: Mapping[str, str]) -> list[Evaluation]:
-    evaluator = Evaluator({path: text.encode() for path, text in files.items()})
+    evaluator = Evaluator({path: text.encode() for path, text in files.items()}, cache=open_render_cache())
     return [evaluator.evaluate_target(target) for target in evaluator.list_targets(["prod"])]
 
 

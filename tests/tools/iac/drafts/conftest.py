@@ -4,12 +4,11 @@ from __future__ import annotations
 
 import pytest
 
-from interlock.core.redaction import Redactor
 from interlock.tools.iac.drafts.report import DraftReport
 from interlock.tools.iac.drafts.review.report import ChangeReview
 from interlock.tools.knowledge.folders import KnowledgeSource
-from interlock.tools.knowledge.library import KnowledgeBase
 from tests.support.git_files import commit_files
+from tests.support.render_cache import open_caching_library
 
 
 @pytest.fixture
@@ -22,7 +21,7 @@ def open_drafts(calls, repository):
     def open_repository(files, folder="", exclude=()):
         commit_files(repository, files)
         source = KnowledgeSource(repository / folder, exclude=exclude)
-        runner = calls(KnowledgeBase([source], clean=Redactor().clean_text, rules="test"))
+        runner = calls(open_caching_library(source))
         return lambda **args: runner.call_tool("iac_draft", {"title": "Edit", **args}).parse_data(DraftReport)
 
     return open_repository
@@ -35,7 +34,7 @@ def build_edit(path, old, new, **options):
 @pytest.fixture
 def review_clone(calls):
     def review_last_commit(folder, revisions="HEAD^..HEAD"):
-        runner = calls(KnowledgeBase([KnowledgeSource(folder)], clean=Redactor().clean_text, rules="test"))
+        runner = calls(open_caching_library(KnowledgeSource(folder)))
         evidence = runner.call_tool("iac_review", {"revisions": revisions, "code_only": True})
         return evidence.parse_data(ChangeReview)
 

@@ -4,6 +4,7 @@ import pytest
 
 from interlock.core.redaction import Redactor
 from interlock.tools.iac.drafts.preview import TreeComparison
+from tests.support.render_cache import open_render_cache
 from tests.support.rendering import programs  # noqa: F401
 
 pytestmark = pytest.mark.system
@@ -14,7 +15,7 @@ def preview_document_edit(argument, path):
     code += 'module "network" {\n  source = "./modules/network"\n}\n'
     files = {"tf/main.tf": code.encode(), "tf/modules/network/main.tf": b'variable "a" { default = 1 }\n'}
     return TreeComparison.from_trees(
-        files | {path: b"March"}, files | {path: b"April"}, Redactor().clean_text
+        files | {path: b"March"}, files | {path: b"April"}, Redactor().clean_text, open_render_cache()
     ).build_preview()
 
 

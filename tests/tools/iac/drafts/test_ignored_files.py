@@ -71,7 +71,12 @@ def call_tool(calls, served, repository, tmp_path):
     cluster = served(Replay.load(write_recording(tmp_path / "cluster.json")))
 
     def call_with_new_library(name, arguments):
-        library = KnowledgeBase([KnowledgeSource(repository)], clean=Redactor().clean_text, rules="test")
+        library = KnowledgeBase(
+            [KnowledgeSource(repository)],
+            clean=Redactor().clean_text,
+            rules="test",
+            use_shipped_runbooks=False,
+        )
         try:
             evidence = calls(library, cluster=cluster).call_tool(name, arguments)
         except InterlockError as error:
@@ -183,7 +188,9 @@ def test_a_worktree_with_submodules_has_the_changes_that_git_sees(calls, reposit
         run_git(folder, "-c", "protocol.file.allow=always", "submodule", "-q", *arguments)
 
     def list_changed_paths(folder):
-        library = KnowledgeBase([KnowledgeSource(folder)], clean=Redactor().clean_text, rules="test")
+        library = KnowledgeBase(
+            [KnowledgeSource(folder)], clean=Redactor().clean_text, rules="test", use_shipped_runbooks=False
+        )
         review = calls(library).call_tool("iac_review", {"code_only": True}).parse_data(ChangeReview)
         return [file.path for file in review.preview.files]
 
@@ -224,7 +231,9 @@ def test_a_submodule_that_is_another_source_shows_only_what_is_on_the_disk(
 ):
     def review_work_tree(exclude=()):
         sources = [KnowledgeSource(repository, exclude=exclude), KnowledgeSource(payroll, readers=("pay",))]
-        library = KnowledgeBase(sources, clean=Redactor().clean_text, rules="test")
+        library = KnowledgeBase(
+            sources, clean=Redactor().clean_text, rules="test", use_shipped_runbooks=False
+        )
         return calls(library).call_tool("iac_review", {"code_only": True, "repository": "infra"})
 
     payroll = tmp_path / "payroll"

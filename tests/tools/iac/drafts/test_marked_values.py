@@ -8,10 +8,9 @@ import string
 import pytest
 
 from interlock.core.errors import InterlockError
-from interlock.core.redaction import Redactor
 from interlock.tools.knowledge.folders import KnowledgeSource
-from interlock.tools.knowledge.library import KnowledgeBase
 from tests.support.git_files import commit_files, run_git
+from tests.support.render_cache import open_caching_library
 
 pytestmark = pytest.mark.system
 MAIN = "envs/prod/main.tf"
@@ -116,7 +115,8 @@ def open_history(calls, folder, history, old_value="a", new_value="b"):
         )
         if number == 1:
             run_git(folder, "tag", "setting")
-    return calls(KnowledgeBase([KnowledgeSource(folder)], clean=Redactor().clean_text, rules="test"))
+    library = open_caching_library(KnowledgeSource(folder))
+    return calls(library)
 
 
 def read_result(runner, tool, arguments):

@@ -10,6 +10,7 @@ from interlock.tools.iac.drafts.preview import TreeComparison
 from interlock.tools.iac.drafts.review.assessment import assess_units_offline
 from tests.support.code_reviews import compare_texts, list_harms, replace_text
 from tests.support.draft_previews import CHART
+from tests.support.render_cache import open_render_cache
 from tests.support.rendering import programs  # noqa: F401
 
 pytestmark = pytest.mark.system
@@ -94,7 +95,7 @@ def test_the_code_in_a_secret_template_is_rendered(is_packed):
         files = {"web/charts/keys.tgz": pack_chart(subchart)}
     files["web/Chart.yaml"] = CHART.encode()
     after = {**files, "web/templates/options.yaml": OPTIONS.encode()}
-    unit = TreeComparison.from_trees(files, after, Redactor().clean_text).units[0]
+    unit = TreeComparison.from_trees(files, after, Redactor().clean_text, open_render_cache()).units[0]
     assert "Secret" in {manifest.kind for manifest in unit.after.manifests.values()}
     assert "Zq7horse" not in repr(unit.after)
 

@@ -4,13 +4,12 @@ from __future__ import annotations
 
 import pytest
 
-from interlock.core.redaction import Redactor
 from interlock.tools.iac.drafts.report import DraftReport
 from interlock.tools.iac.repositories.trees import iter_trees
 from interlock.tools.knowledge.folders import KnowledgeSource
-from interlock.tools.knowledge.library import KnowledgeBase
 from tests.support.draft_previews import CHART, CONFIG_MAP
 from tests.support.git_files import commit_files, commit_unfetched_submodule
+from tests.support.render_cache import open_caching_library
 from tests.support.rendering import programs  # noqa: F401
 from tests.tools.iac.drafts.conftest import build_edit
 
@@ -21,7 +20,7 @@ NOTE = "not read: vendor/mods is a Git submodule that is not fetched"
 
 
 def open_library(repository):
-    return KnowledgeBase([KnowledgeSource(repository)], clean=Redactor().clean_text, rules="test")
+    return open_caching_library(KnowledgeSource(repository))
 
 
 @pytest.mark.parametrize(
@@ -88,7 +87,7 @@ def test_an_excluded_file_that_terraform_loads_makes_its_unit_incomplete(reposit
         repository, {"prod/main.tf": code, f"prod/{name}": 'size = "large"\n', "other/main.tf": code}
     )
     source = KnowledgeSource(repository, exclude=(name,))
-    (tree,) = iter_trees(KnowledgeBase([source], clean=Redactor().clean_text, rules="test"))
+    (tree,) = iter_trees(open_caching_library(source))
     evaluations = {
         target.folder: tree.evaluator.evaluate_target(target) for target in tree.evaluator.top_targets
     }
@@ -100,7 +99,7 @@ def test_an_excluded_file_that_terraform_loads_makes_its_unit_incomplete(reposit
 def test_a_preview_and_a_review_say_that_a_variable_file_is_excluded(calls, repository):
     commit_files(repository, {"prod/main.tf": CODE, "prod/private.auto.tfvars": "size = 1\n"})
     source = KnowledgeSource(repository, exclude=("private.*",))
-    runner = calls(KnowledgeBase([source], clean=Redactor().clean_text, rules="test"))
+    runner = calls(open_caching_library(source))
     note = "prod/*.auto.tfvars is a variable file that the source excludes"
     draft = {"title": "Grow", "edits": [build_edit("prod/main.tf", "small", "large")]}
     assert note in " ".join(runner.call_tool("iac_draft", draft).parse_data(DraftReport).preview.gaps)

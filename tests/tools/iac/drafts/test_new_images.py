@@ -2,10 +2,8 @@
 
 import pytest
 
-from interlock.core.redaction import Redactor
 from interlock.tools.iac.drafts.review.report import ChangeReview
 from interlock.tools.knowledge.folders import KnowledgeSource
-from interlock.tools.knowledge.library import KnowledgeBase
 from interlock.tools.sources.registries.client import Registries
 from interlock.tools.sources.registries.settings import RegistriesSettings
 from tests.fakes.http_service import Reply, served
@@ -13,6 +11,7 @@ from tests.support.code_reviews import replace_text
 from tests.support.deployments.oracle import write_files
 from tests.support.git_files import commit_files
 from tests.support.object_examples import OBJECTS
+from tests.support.render_cache import open_caching_library
 
 FILES = {"apps/prod/till.yaml": OBJECTS["Deployment"]}
 FOUND = Reply.of({"schemaVersion": 2})
@@ -30,7 +29,7 @@ def review_new_tag(calls, repository):
 
         commit_files(repository, FILES)
         write_files(repository, replace_text(FILES, "till:1", "till:2"))
-        library = KnowledgeBase([KnowledgeSource(repository)], clean=Redactor().clean_text, rules="test")
+        library = open_caching_library(KnowledgeSource(repository))
         with served(answer_request) as url:
             source = {"url": url, "image_hosts": ["registry.invalid"], **settings}
             runner = calls(library, Registries(RegistriesSettings(sources={"main": source}), {}))

@@ -10,6 +10,7 @@ from interlock.tools.iac.rendering.basis.setup import EvaluationSetup, use_setup
 from interlock.tools.iac.rendering.evaluator import Evaluator
 from interlock.tools.iac.rendering.settings import RenderingSettings
 from tests.support.draft_previews import CHART, CONFIG_MAP
+from tests.support.render_cache import open_render_cache
 from tests.support.rendering import programs  # noqa: F401
 
 ROOT = 'variable "size" {}\nresource "aws_sqs_queue" "orders" {\n  delay_seconds = var.size\n}\n'
@@ -43,7 +44,7 @@ def list_targets(files, **settings):
 
 def preview_change(files, changes, environments=None, *, is_review=True):
     comparison = TreeComparison.from_trees(
-        encode_files(files), encode_files(files | changes), Redactor().clean_text
+        encode_files(files), encode_files(files | changes), Redactor().clean_text, open_render_cache()
     )
     return comparison.build_preview(environments, accepts_inert_edits=is_review)
 

@@ -11,12 +11,12 @@ from interlock.tools.iac.drafts.review.report import ChangeReview
 from interlock.tools.iac.rendering.basis.setup import EvaluationSetup
 from interlock.tools.iac.rendering.evaluator import Evaluator
 from interlock.tools.knowledge.folders import KnowledgeSource
-from interlock.tools.knowledge.library import KnowledgeBase
 from interlock.tools.sources.upstream.packages import GitRequest
 from tests.support.code_reviews import compare_texts, replace_text
 from tests.support.draft_previews import CONFIG_MAP
 from tests.support.git_files import commit_files, commit_unfetched_submodule, run_git
 from tests.support.memory_upstream import REMEDY, MemoryUpstream
+from tests.support.render_cache import open_caching_library
 from tests.support.rendering import programs  # noqa: F401
 
 pytestmark = pytest.mark.system
@@ -100,7 +100,7 @@ def test_a_relative_address_starts_at_the_remote_of_the_clone(repository):
 
 
 def review_last_commit(calls, repository):
-    library = KnowledgeBase([KnowledgeSource(repository)], clean=Redactor().clean_text, rules="test")
+    library = open_caching_library(KnowledgeSource(repository))
     result = calls(library).call_tool("iac_review", {"revisions": "HEAD^..HEAD", "code_only": True})
     return result.parse_data(ChangeReview)
 

@@ -5,7 +5,6 @@ from posixpath import dirname
 
 import pytest
 
-from interlock.core.redaction import Redactor
 from interlock.index.code.cache_file import CacheFolder
 from interlock.tools.iac.drafts.preview.secret_fields import find_secret_fields
 from interlock.tools.iac.drafts.preview.targets import ChangedTree
@@ -19,10 +18,10 @@ from interlock.tools.iac.rendering.basis.programs import (
 )
 from interlock.tools.iac.rendering.evaluator import Evaluator
 from interlock.tools.knowledge.folders import KnowledgeSource
-from interlock.tools.knowledge.library import KnowledgeBase
 from tests.support.code_reviews import compare_texts, list_harms, replace_text
 from tests.support.generated_modules import generate_change
 from tests.support.git_files import commit_files, run_git
+from tests.support.render_cache import open_caching_library
 from tests.support.rendering import programs  # noqa: F401
 
 pytestmark = pytest.mark.system
@@ -62,12 +61,7 @@ def call_both_ways(calls, tmp_path):
             folder = tmp_path / kind / "infra"
             for files in trees:
                 commit_files(folder, prepare_files(files))
-            library = KnowledgeBase(
-                [KnowledgeSource(folder)],
-                clean=Redactor().clean_text,
-                rules="test",
-                cache_dir=tmp_path / "cache",
-            )
+            library = open_caching_library(KnowledgeSource(folder))
             yield calls(library).call_tool(name, arguments)
 
     return call_tool

@@ -5,6 +5,7 @@ import pytest
 from interlock.core.redaction import Redactor
 from interlock.tools.iac.drafts.preview import TreeComparison
 from tests.support.draft_previews import CHART, CONFIG_MAP, preview_replacement
+from tests.support.render_cache import open_render_cache
 from tests.support.rendering import programs  # noqa: F401
 
 pytestmark = pytest.mark.system
@@ -256,5 +257,5 @@ def test_an_edit_of_a_readme_is_no_gap(files, folder):
 def test_an_edit_of_a_comment_leaves_no_gap_in_a_unit(case):
     files = {path: text.encode() for path, text in UNRENDERED_FILES_BY_CASE[case].items()}
     edited_files = {path: b"# in June\n" + content for path, content in files.items()}
-    units = TreeComparison.from_trees(files, edited_files, Redactor().clean_text).units
+    units = TreeComparison.from_trees(files, edited_files, Redactor().clean_text, open_render_cache()).units
     assert {unit.gap for unit in units} == {""}

@@ -18,6 +18,7 @@ from tests.support.deployments.examples import (
     build_flux_kustomization,
     build_flux_release,
 )
+from tests.support.render_cache import open_render_cache
 from tests.support.rendering import evaluate_files
 
 IMAGE_KEY = "Deployment web spec.template.spec.containers[web].image"
@@ -52,7 +53,7 @@ def test_an_edit_of_an_image_that_the_application_overrides_changes_nothing():
     files = RENAMING_OVERLAY | build_application("apps/prod", kustomize={"images": ["web:v7"]})
     before = {path: text.encode() for path, text in files.items()}
     after = {path: content.replace(b"v4", b"v8") for path, content in before.items()}
-    units = TreeComparison.from_trees(before, after, Redactor().clean_text).units
+    units = TreeComparison.from_trees(before, after, Redactor().clean_text, open_render_cache()).units
     assert [unit.differences for unit in units] == [[]]
 
 
