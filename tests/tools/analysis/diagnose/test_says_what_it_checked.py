@@ -70,11 +70,15 @@ BREAKAGES = {
 
 
 @pytest.mark.parametrize("question", QUESTIONS)
+def test_a_working_dependency_leaves_the_all_clear(diagnose, tmp_path, question):
+    working = diagnose(add_database(build_shop()).write(tmp_path / "working"), **question)
+    assert working.verdict["state"] == "healthy"
+
+
+@pytest.mark.parametrize("question", QUESTIONS)
 @pytest.mark.parametrize("breakage", BREAKAGES)
 def test_a_broken_or_hidden_dependency_never_leaves_the_all_clear(diagnose, tmp_path, question, breakage):
-    working = diagnose(add_database(build_shop()).write(tmp_path / "working"), **question)
     broken = diagnose(BREAKAGES[breakage](build_shop()).write(tmp_path / "broken"), **question)
-    assert working.verdict["state"] == "healthy"
     assert broken.verdict["state"] in ("active", "unknown")
     assert re.search("orders-db|store", broken.data["brief"])
 

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import random
 
-import duckdb
 import pytest
 
 from interlock.tools.analysis.sql.engine.possible_totals import (
@@ -12,6 +11,7 @@ from interlock.tools.analysis.sql.engine.possible_totals import (
     find_totals,
     iter_total_notes,
 )
+from tests.tools.analysis.sql.databases import open_empty_database
 
 DRAW_BY_KIND = {
     "money": lambda rng: round(rng.lognormvariate(4, 1.5), 2),
@@ -83,7 +83,7 @@ def test_tax_follows_a_subtotal_and_a_regular_series_has_no_total(numbers, total
 
 @pytest.mark.parametrize("count", [5, MAX_SEARCHED_NUMBERS + 1])
 def test_a_note_counts_empty_cells_as_rows_and_a_long_table_keeps_its_last_total(count):
-    with duckdb.connect(config={"threads": 1}) as connection:
+    with open_empty_database() as connection:
         cells = f"CASE range WHEN 0 THEN NULL WHEN {count + 1} THEN {7 * count} ELSE 7 END"
         connection.execute(f"CREATE TABLE sheet AS SELECT {cells} AS cost FROM range({count + 2})")
         (note,) = iter_total_notes(connection, "sheet", ["cost"])
@@ -92,7 +92,7 @@ def test_a_note_counts_empty_cells_as_rows_and_a_long_table_keeps_its_last_total
 
 @pytest.mark.parametrize("parts", [[10, 0], [0, 10], [0, 0, 10], [5, -5, 10], [10, 10], [4, 4, 0]])
 def test_a_last_row_that_adds_up_the_others_is_always_named(parts):
-    with duckdb.connect(config={"threads": 1}) as connection:
+    with open_empty_database() as connection:
         connection.execute(f"CREATE TABLE sheet AS SELECT unnest({[*parts, sum(parts)]}) AS cost")
         (note,) = iter_total_notes(connection, "sheet", ["cost"])
     assert f"row {len(parts) + 1} ({sum(parts)})" in note

@@ -7,7 +7,6 @@ import io
 import random
 from types import SimpleNamespace
 
-import duckdb
 import pytest
 
 from interlock.core.redaction import Redactor
@@ -16,12 +15,13 @@ from interlock.tools.analysis.sql.files.decoding import decode_file
 from interlock.tools.analysis.sql.files.preview import describe_edge_rows
 from interlock.tools.analysis.sql.inputs import Attachment, QueryInputs
 from interlock.tools.analysis.sql.tables.files import list_attachments
+from tests.tools.analysis.sql.databases import open_empty_database
 
 
 def read_sheet(text, name="a.csv"):
     """Return the types, the rows as text, and the notes."""
     table = decode_file(name, text.encode(), Redactor()).tables[""]
-    with duckdb.connect(config={"threads": 1}) as connection:
+    with open_empty_database() as connection:
         connection.execute("SET TimeZone = 'UTC'")
         conversions = choose_conversions(connection, table)
         cells = ", ".join(

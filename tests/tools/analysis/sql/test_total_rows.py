@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import random
 
-import duckdb
 import pytest
 
 from interlock.core.redaction import Redactor
@@ -14,6 +13,7 @@ from interlock.tools.analysis.sql.files.sheets import pack_sheet
 from interlock.tools.analysis.sql.inputs import Attachment
 from interlock.tools.analysis.sql.result import SqlResult
 from tests.tools.analysis.sql.conftest import call_sql
+from tests.tools.analysis.sql.databases import open_empty_database
 
 
 def draw_report(rng):
@@ -39,7 +39,7 @@ def draw_report(rng):
 
 def test_exactly_the_totals_of_a_report_are_left_out():
     rng = random.Random(0)
-    with duckdb.connect(config={"threads": 1}) as connection:
+    with open_empty_database() as connection:
         for _ in range(40):
             report = draw_report(rng)
             rows = [[label, "2026", f"{cents / 100:.2f}"] for label, cents, _ in report]
@@ -53,7 +53,7 @@ def test_each_number_of_a_total_is_a_sum_or_could_be_an_average(users, totals):
     rows = [["some", "10", "40"], ["some", "20", "7"], ["total", "30", users]]
     rows = [["outage", "minutes", "users", "year"], *([*row, "2025"] for row in rows)]
     table = pack_sheet(rows, Redactor(), batch_bytes=500)
-    with duckdb.connect(config={"threads": 1}) as connection:
+    with open_empty_database() as connection:
         assert find_total_rows(connection, table, choose_conversions(connection, table))[0] == totals
 
 

@@ -23,6 +23,8 @@ from tests.tools.sources.logs.seeded_stores import Written
 
 WORD_SEARCH = NO_RIGHT | {"word_search": "people"}
 SCAN_LINES = 25
+SHORT_SCAN_LINES = 10
+"""For the logs that have more copies of each secret than a scan reads."""
 FILLER = ["INFO tick and tock"] * (SCAN_LINES + 5)
 LIMIT_NOTICE = "matches can be missing"
 WORLDS = (
@@ -88,7 +90,7 @@ def build_secret_rows(password, card, yaml_secret, key_part):
         *key_rows,
     ]
     rare_rows = [f"INFO rotated password={password[::-1]}", "- name: API_TOKEN", f"  value: {key_part[::-1]}"]
-    return [*rare_rows, *rows * (SCAN_LINES + 2), *FILLER]
+    return [*rare_rows, *rows * (SHORT_SCAN_LINES + 2), *FILLER]
 
 
 def observe_search(search, **arguments):
@@ -103,7 +105,8 @@ def observe_search(search, **arguments):
 
 @pytest.mark.system
 def test_two_worlds_give_the_same_result_for_any_guess(store_rows, serve, product):
-    searches = [connect_search(product, store_rows(serve, build_secret_rows(*world))) for world in WORLDS]
+    sources = [store_rows(serve, build_secret_rows(*world)) for world in WORLDS]
+    searches = [connect_search(product, {**source, "scan_lines": SHORT_SCAN_LINES}) for source in sources]
     password, card, yaml_secret, key_part = WORLDS[0]
     generator = random.Random(1)
     texts = [card[:9], f"declined card {card[:4]}", f"--- {card[:4]} ---", password[::-1], key_part[::-1]]
@@ -427,7 +430,9 @@ def test_a_store_that_matches_parts_of_words_confirms_none(serve, product):
             request.query["query"] = request.query.get("query", "").replace(r"\\b", "")
             return loki(request)
 
-        return connect_search(product, {"kind": "loki", "url": serve(ignore_boundaries)})
+        return connect_search(
+            product, {"kind": "loki", "url": serve(ignore_boundaries), "scan_lines": SHORT_SCAN_LINES}
+        )
 
     right_search, wrong_search = map(connect_world, WORLDS)
     guess = WORLDS[0][0][:9]
