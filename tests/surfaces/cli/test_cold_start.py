@@ -45,8 +45,14 @@ MODULES_THAT_A_LOOKUP_DOES_NOT_NEED = {
 
 
 @pytest.mark.system
-def test_a_lookup_loads_no_code_for_diagnosis_logs_or_previews(tmp_path):
-    command = [sys.executable, "-c", ASK_AND_LIST_MODULES, "ask", QUESTIONS["everyday"]]
+def test_a_lookup_shows_progress_before_the_models_libraries_load_and_loads_no_unused_code(tmp_path):
+    command = [
+        sys.executable,
+        "-c",
+        REPORT_IMPORT_OF_LANGCHAIN + ASK_AND_LIST_MODULES,
+        "ask",
+        QUESTIONS["everyday"],
+    ]
     with serve_team_systems() as (stand_in, settings):
         environment = prepare_home(tmp_path / "home", ROOT, settings)
         process = subprocess.run(
@@ -54,6 +60,7 @@ def test_a_lookup_loads_no_code_for_diagnosis_logs_or_previews(tmp_path):
         )
     loaded_modules = set(process.stdout.split())
     assert stand_in.model_requests
+    assert process.stderr.index("- asking openai:stub") < process.stderr.index("LangChain loads")
     assert "BLOCKED" not in loaded_modules
     assert "interlock.agent.turn.present" in loaded_modules
     assert loaded_modules & MODULES_THAT_A_LOOKUP_DOES_NOT_NEED == set()
@@ -68,14 +75,6 @@ def ask_with_import_hook(tmp_path, hook):
             command, cwd=tmp_path, env=environment, input="", capture_output=True, text=True, check=False
         )
     return process, stand_in.model_requests
-
-
-@pytest.mark.system
-def test_progress_does_not_wait_for_the_libraries_of_the_model(tmp_path):
-    process, model_requests = ask_with_import_hook(tmp_path, REPORT_IMPORT_OF_LANGCHAIN)
-    assert process.returncode == 0, process.stderr
-    assert model_requests
-    assert process.stderr.index("- asking openai:stub") < process.stderr.index("LangChain loads")
 
 
 @pytest.mark.system

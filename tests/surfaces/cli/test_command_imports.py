@@ -71,18 +71,16 @@ def execute_sql(database, statement):
 
 
 @pytest.mark.parametrize("name", ARGUMENTS_BY_COMMAND)
-def test_a_command_loads_no_code_that_it_does_not_use(run_command, name):
+def test_a_command_loads_no_code_that_it_does_not_use_and_prints_the_same_as_an_untuned_one(
+    run_command, name
+):
     process, loaded_modules = run_command(name)
     assert process.returncode == 0, process.stderr
     assert loaded_modules & (NEVER_USED_MODULES | UNUSED_MODULES_BY_COMMAND[name]) == set()
-
-
-@pytest.mark.parametrize("name", ["logs", "review"])
-def test_a_tuned_process_prints_the_same_as_a_plain_one(run_command, name):
-    tuned_process, _ = run_command(name)
-    plain_process, _ = run_command(name, entry_point="run_cli")
-    assert tuned_process.stdout
-    assert tuned_process.stdout == plain_process.stdout
+    if name in ("logs", "review"):
+        plain_process, _ = run_command(name, entry_point="run_cli")
+        assert process.stdout
+        assert process.stdout == plain_process.stdout
 
 
 def test_only_an_old_database_is_migrated_and_a_newer_one_is_refused(run_command, tmp_path):

@@ -18,7 +18,11 @@ SERVE = ("serve", "--replay", "demo", "--port", "0", "--open")
 def said_by(tmp_path: Path, *launcher: str, **environment: str) -> str:
     """What the service says until a browser has the address, or nobody; interrupted at once, it ends."""
     plain = {k: v for k, v in os.environ.items() if k not in ("DISPLAY", "WAYLAND_DISPLAY", "BROWSER")}
-    own = {"INTERLOCK_STATE_DIR": str(tmp_path), **environment}
+    own = {
+        "INTERLOCK_STATE_DIR": str(tmp_path),
+        "INTERLOCK_CACHE_DIR": str(tmp_path / "cache"),
+        **environment,
+    }
     words = (*launcher, *SERVE)
     with subprocess.Popen(words, stderr=subprocess.PIPE, text=True, env={**plain, **own}) as serving:
         assert serving.stderr is not None
@@ -33,15 +37,12 @@ def said_by(tmp_path: Path, *launcher: str, **environment: str) -> str:
 
 
 @pytest.mark.system
-def test_without_a_window_the_address_is_printed(tmp_path: Path) -> None:
-    assert "the chat is at http://localhost:" in said_by(tmp_path, find_preloaded_program())
-
-
-@pytest.mark.system
-def test_a_service_in_the_background_of_a_script_can_be_interrupted_too(tmp_path: Path) -> None:
+def test_a_service_in_the_background_of_a_script_prints_its_address_and_can_be_interrupted(
+    tmp_path: Path,
+) -> None:
     # The preloaded program does not inherit the ignored signal.
     installed_program = str(Path(sys.executable).with_name("interlock"))
-    assert "the chat is at" in said_by(
+    assert "the chat is at http://localhost:" in said_by(
         tmp_path, "sh", "-c", 'trap "" INT; exec "$@"', "sh", installed_program
     )
 

@@ -182,7 +182,8 @@ def test_the_list_shows_a_new_request_and_an_unknown_change_leads_to_the_list(br
 
 def test_on_a_phone_the_demos_undo_warns_first_and_the_fix_then_says_that_it_was_undone(browser, tmp_path):
     program = find_preloaded_program()
-    with serve_demo(program, {**os.environ, "INTERLOCK_STATE_DIR": str(tmp_path)}) as url:
+    folders = {"INTERLOCK_STATE_DIR": str(tmp_path), "INTERLOCK_CACHE_DIR": str(tmp_path / "cache")}
+    with serve_demo(program, {**os.environ, **folders}) as url:
         tab = browser.tab()
         for step in play_story(tab, url, 390):
             if step == "approval":

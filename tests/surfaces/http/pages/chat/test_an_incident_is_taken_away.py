@@ -21,6 +21,7 @@ from tests.support.browser.split import run_server
 @pytest.fixture
 def demo_url(tmp_path, monkeypatch):
     monkeypatch.setenv("INTERLOCK_STATE_DIR", str(tmp_path))
+    monkeypatch.setenv("INTERLOCK_CACHE_DIR", str(tmp_path / "cache"))
     settings = ServeSettings(port=free_port())
     with open_demo_runtime(environment=os.environ) as runtime:
         triage_recorded_alert(runtime)
