@@ -13,6 +13,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
+from functools import cache, partial
 from typing import Any, TypeGuard
 
 from langchain.agents import create_agent
@@ -78,6 +79,11 @@ def _build_tools(model_run: ModelRun) -> list[BaseTool]:
     return [*composite_tools, _build_evidence_paging_tool(model_run.evidence), *wrapped_tools]
 
 
+@cache
+def _get_json_schema(args_model: type[Args]) -> Mapping[str, Any]:
+    return args_model.model_json_schema()
+
+
 def _wrap_composite_tool(tool: CompositeTool, offer: ToolOffering) -> BaseTool:
     def run_composite_tool(**arguments: Any) -> tuple[str, CompositeTool]:  # noqa: ANN401 - checked below
         args = validate_tool_arguments(tool.name, tool.args, arguments)
@@ -85,7 +91,7 @@ def _wrap_composite_tool(tool: CompositeTool, offer: ToolOffering) -> BaseTool:
             branch.merge()  # Its reads need their display ids at once.
         return tool.run(args, get_stream_writer()), tool
 
-    schema = to_portable_schema(tool.args.model_json_schema())
+    schema = to_portable_schema(_get_json_schema(tool.args))
     schema.pop("description", None)
     if len(offer.clusters) < 2:
         schema.get("properties", {}).pop("cluster", None)
@@ -112,10 +118,10 @@ def _build_evidence_paging_tool(evidence_list: EvidenceList) -> BaseTool:
             raise UnknownName("evidence", page_args.id, evidence_list.get_display_id_map().values())
         return format_evidence_page(display_id, evidence, page_args), ToolArtifact(display_id, evidence)
 
-    return StructuredTool(
+    return _JsonSchemaTool(
         name=PAGING_TOOL,
         description=PAGING_TOOL_DESCRIPTION,
-        args_schema=to_portable_schema(PageArgs.model_json_schema()),
+        args_schema=to_portable_schema(_get_json_schema(PageArgs)),
         func=read_evidence_page,
         response_format="content_and_artifact",
     )
@@ -146,20 +152,24 @@ class _Investigation(AgentMiddleware):
 
 
 def _wrap_as_langchain_tool(definition: ToolDefinition, model_run: ModelRun) -> BaseTool:
-    def call_tool_and_add_evidence(**arguments: Any) -> tuple[str, ToolArtifact]:  # noqa: ANN401 - the registry checks them
-        evidence = model_run.call_tool(definition.name, arguments)
-        display_id = model_run.evidence.assign_display_id(evidence)
-        text = format_evidence_for_model(display_id, evidence) + model_run.load_instructions(evidence)
-        return text, ToolArtifact(display_id, evidence)
-
     return _JsonSchemaTool(
         name=definition.name,
         description=shorten_with_ellipsis(definition.description, MAX_TOOL_DESCRIPTION_LENGTH),
         args_schema=definition.schema,
         metadata={"title": definition.title},
-        func=call_tool_and_add_evidence,
+        # Unlike a closure, a partial has no annotations, which LangGraph would evaluate for every tool.
+        func=partial(_call_tool_and_add_evidence, definition.name, model_run),
         response_format="content_and_artifact",
     )
+
+
+def _call_tool_and_add_evidence(
+    tool_name: str, model_run: ModelRun, /, **arguments: JsonValue
+) -> tuple[str, ToolArtifact]:
+    evidence = model_run.call_tool(tool_name, arguments)
+    display_id = model_run.evidence.assign_display_id(evidence)
+    text = format_evidence_for_model(display_id, evidence) + model_run.load_instructions(evidence)
+    return text, ToolArtifact(display_id, evidence)
 
 
 def _is_final_answer(message: BaseMessage) -> TypeGuard[AIMessage]:

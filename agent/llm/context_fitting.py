@@ -7,7 +7,7 @@ under "Preserved thinking". Later requests append to the changed history.
 
 from __future__ import annotations
 
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 
 from langchain.agents.middleware import AgentMiddleware, ModelRequest, ModelResponse
 from langchain_core.messages import AIMessage, AnyMessage
@@ -37,6 +37,9 @@ class ContextFitting(AgentMiddleware):
     """Fits the tools and the messages to the current model."""
 
     calls: ModelCalls
+    _short_tool_lists: dict[tuple[int | None, tuple[str, ...]], list[BaseTool]] = field(
+        default_factory=dict, init=False
+    )
 
     def wrap_model_call(self, request: ModelRequest, handler: ModelHandler) -> ModelResponse:
         """Call the model with as much as it accepts. The answer's limits say what did not fit."""
@@ -73,10 +76,17 @@ class ContextFitting(AgentMiddleware):
         provider_limit = provider.max_tools if provider else None
         return self.calls.context.limits.get_model_settings(name).max_tools or provider_limit
 
+    def _shorten_tools(self, tools: list[BaseTool]) -> list[BaseTool]:
+        """Every call of a run has the same tools, so their list is shortened once for each limit."""
+        limit = self._choose_tool_limit()
+        key = limit, tuple(tool.name for tool in tools)
+        if key not in self._short_tool_lists:
+            self._short_tool_lists[key] = shorten_tool_list(tools, limit)
+        return self._short_tool_lists[key]
+
     def _fit_request(self, request: ModelRequest, fit: ContextFit) -> tuple[ModelRequest, list[str]]:
         """Return the request, and the names of what was shortened."""
-        tools = [tool for tool in request.tools if isinstance(tool, BaseTool)]
-        tools = shorten_tool_list(tools, self._choose_tool_limit())
+        tools = self._shorten_tools([tool for tool in request.tools if isinstance(tool, BaseTool)])
         messages = [self._drop_invalid_reasoning(message, fit) for message in request.messages]
         omissions: list[str] = []
         if fit.max_evidence_chars:

@@ -46,7 +46,8 @@ def ask_current_model(
     outer_middleware: Sequence[AgentMiddleware] = (),
 ) -> AIMessage:
     """Make one call of the current model. The tools are offered, but never run."""
-    middleware = [ToolLookup(tools), *outer_middleware, *build_call_middleware(calls)]
+    tool_middleware = [ToolLookup(tools)] if tools else []
+    middleware = [*tool_middleware, *outer_middleware, *build_call_middleware(calls)]
     agent = create_agent(
         calls.open_current_model(), tools, system_prompt=system_prompt, middleware=middleware
     )

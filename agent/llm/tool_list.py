@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import json
 from collections.abc import Callable, Collection, Mapping, Sequence
+from itertools import accumulate
 from typing import Any, cast
 
 from langchain.agents.middleware import AgentMiddleware
@@ -42,7 +43,7 @@ def shorten_tool_list(tools: Sequence[BaseTool], max_count: int | None) -> list[
 
     Without a count, the usual tools are whole, and as many others as fit `_MAX_LIST_BYTES`.
     """
-    is_short = len(tools) <= max_count if max_count else _measure_tools(tools) <= _MAX_LIST_BYTES
+    is_short = len(tools) <= max_count if max_count else _fits_list_size(tools)
     if is_short:
         return list(tools)
     order = _MAIN_TOOLS if max_count else (*_USUAL_TOOLS, *_MAIN_TOOLS)
@@ -50,13 +51,16 @@ def shorten_tool_list(tools: Sequence[BaseTool], max_count: int | None) -> list[
         tools, key=lambda tool: order.index(tool.name) if tool.name in order else len(order)
     )
 
+    lines = [_format_tool_line(tool, has_purpose=not max_count) for tool in ranked_tools]
+
     def split_tools(whole_count: int) -> list[BaseTool]:
-        return [*ranked_tools[:whole_count], _build_indirect_tool(ranked_tools[whole_count:], not max_count)]
+        indirect_tool = _build_indirect_tool(ranked_tools[whole_count:], lines[whole_count:])
+        return [*ranked_tools[:whole_count], indirect_tool]
 
     if max_count:
         return split_tools(max_count - 1)
     whole_count = sum(tool.name in _USUAL_TOOLS for tool in tools)
-    while _measure_tools(split_tools(whole_count + 1)) <= _MAX_LIST_BYTES:
+    while _fits_list_size(split_tools(whole_count + 1)):
         whole_count += 1
     return split_tools(whole_count)
 
@@ -66,21 +70,25 @@ def list_callable_names(tools: Sequence[BaseTool]) -> list[str]:
     return [name for tool in tools for name in (tool.name, *(tool.metadata or {}).get("names", ()))]
 
 
-def _measure_tools(tools: Sequence[BaseTool]) -> int:
-    sizes = (len(_dump_json([tool.name, tool.description, tool.args_schema])) for tool in tools)
-    return sum(sizes) + len(tools) * _BYTES_AROUND_TOOL
+def _fits_list_size(tools: Sequence[BaseTool]) -> bool:
+    texts = (_dump_json([tool.name, tool.description, tool.args_schema]) for tool in tools)
+    return all(
+        size <= _MAX_LIST_BYTES for size in accumulate(len(text) + _BYTES_AROUND_TOOL for text in texts)
+    )
 
 
 def _dump_json(value: object) -> str:
     return json.dumps(value, separators=(",", ":"), default=str)
 
 
-def _build_indirect_tool(tools: Sequence[BaseTool], has_purposes: bool) -> BaseTool:
-    lines = ["one of these; * marks a required argument, ? a boolean:"]
-    for tool in tools:
-        purpose = (tool.metadata or {}).get("title") or " ".join(tool.description.split())
-        purpose = shorten_with_ellipsis(purpose, _MAX_PURPOSE_CHARS) if has_purposes else ""
-        lines.append(f"{tool.name}({_format_arguments(cast('Schema', tool.args_schema))}) {purpose}".rstrip())
+def _format_tool_line(tool: BaseTool, *, has_purpose: bool) -> str:
+    purpose = (tool.metadata or {}).get("title") or " ".join(tool.description.split())
+    purpose = shorten_with_ellipsis(purpose, _MAX_PURPOSE_CHARS) if has_purpose else ""
+    return f"{tool.name}({_format_arguments(cast('Schema', tool.args_schema))}) {purpose}".rstrip()
+
+
+def _build_indirect_tool(tools: Sequence[BaseTool], tool_lines: Sequence[str]) -> BaseTool:
+    lines = ["one of these; * marks a required argument, ? a boolean:", *tool_lines]
     properties = {
         "name": {"type": "string", "description": "\n".join(lines)},
         "arguments": {"type": "object"},
