@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import hashlib
 import json
 from dataclasses import replace
 from datetime import UTC, datetime, timedelta, timezone
@@ -120,6 +121,15 @@ def test_nothing_of_a_proposal_changes_without_its_digest(field: str) -> None:
 def test_the_same_words_in_other_bytes_are_no_proposal(kept: bytes) -> None:
     with pytest.raises(PolicyDenied, match="not what its digest names"):
         parse_and_verify_proposal(kept, PROPOSAL.digest)
+    with pytest.raises(PolicyDenied, match="not what its digest names"):
+        parse_and_verify_proposal(kept, hashlib.sha256(kept).hexdigest())
+
+
+def test_a_proposal_that_was_verified_before_is_compared_with_each_digest_again() -> None:
+    document = PROPOSAL.to_canonical_json()
+    assert parse_and_verify_proposal(document, PROPOSAL.digest) == PROPOSAL
+    with pytest.raises(PolicyDenied, match="not what its digest names"):
+        parse_and_verify_proposal(document, "0" * 64)
 
 
 @pytest.mark.parametrize("kept", [b"[" * 100_000, b'{"pods":1e999}', b'{"v":9007199254740993}', b"\xff"])

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable
 from pathlib import Path
+from types import SimpleNamespace
 
 import pytest
 from hypothesis import HealthCheck, given, settings
@@ -85,6 +86,15 @@ def test_a_directory_that_does_not_answer_lets_nobody_decide(write: Callable[...
     deciding = CedarPolicy(load_policy_bundle(write()), Down())
     with pytest.raises(PolicyDenied, match="policy-error"):
         enforce(deciding, ANA, AuthzRequest("scale", "dev", act="decide", risk="low"))
+
+
+def test_a_repeated_request_is_decided_by_the_groups_of_the_moment(write: Callable[..., Path]) -> None:
+    groups_by_id = {ANA.id: frozenset({"sre"}), CY.id: frozenset()}
+    policy = CedarPolicy(load_policy_bundle(write()), SimpleNamespace(get_groups=groups_by_id.get))
+    request = AuthzRequest("scale", "dev", act="decide", risk="low")
+    assert [policy.rule(person, request).allowed for person in (ANA, CY)] == [True, False]
+    groups_by_id.update({ANA.id: frozenset(), CY.id: frozenset({"sre"})})
+    assert [policy.rule(person, request).allowed for person in (ANA, CY)] == [False, True]
 
 
 def test_a_refusal_says_who_what_where_and_by_which_rule(policy: CedarPolicy) -> None:
