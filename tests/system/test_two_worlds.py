@@ -118,9 +118,10 @@ def test_both_worlds_look_the_same(worlds, person):
     assert first_texts.keys() == second_texts.keys()
     differences = []
     for name in sorted(first_texts.keys() - cases.UNCOMPARED_VIEWS):
-        first_words, second_words = (
-            re.findall(r"\w+|\S", mask_chance(texts[name])) for texts in (first_texts, second_texts)
-        )
+        masked_texts = [mask_chance(texts[name]) for texts in (first_texts, second_texts)]
+        if masked_texts[0] == masked_texts[1]:
+            continue
+        first_words, second_words = (re.findall(r"\w+|\S", text) for text in masked_texts)
         if first_words != second_words:
             lines = [*difflib.unified_diff(first_words, second_words, n=12)][3:]
             differences.append(f"{name}: {' '.join(' '.join(lines).split())[:500]}")

@@ -3,6 +3,7 @@
 import json
 import re
 from contextlib import closing
+from functools import cache
 from itertools import product
 
 from fastapi.testclient import TestClient
@@ -167,7 +168,13 @@ _VARYING_PATTERN = re.compile(
 
 def mask_chance(text):
     """Mask ids, times and row numbers. Counts are compared."""
-    return re.sub(" +", " ", _VARYING_PATTERN.sub("#", text))
+    return "".join(map(_mask_line, text.splitlines(keepends=True)))
+
+
+@cache
+def _mask_line(line):
+    """Hundreds of pages repeat the same style sheet and scripts."""
+    return re.sub(" +", " ", _VARYING_PATTERN.sub("#", line))
 
 
 def list_routes(app):
