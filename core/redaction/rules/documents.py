@@ -73,7 +73,7 @@ _WORD_PATTERN = re.compile(rb"\S+")
 _SINGLE_CELL_PATTERN = re.compile(rb"[^\s\x00`]\S*")
 _LABELLED_TEXT_PATTERN = re.compile(rb"(?:(?!</|<br)[^\t\n\x00|\\]|\\\S){0,300}")
 _WHOLE_VALUE_PATTERN = re.compile(rb"\s*+(?:`([^`]++)`.*|([^\s(][^(]*?)\s*+(?: ?\([^()]*+\)\s*+)?)")
-_ID_HEADER_PATTERN = re.compile(rb"(?i)id[\s\"]{0,3}\Z")
+_ID_HEADER_PATTERN = re.compile(rb'(?:(?<![A-Za-z])(?i:u{0,2}id)|Id)[\s"]{0,3}\Z')
 _REMARK_PATTERN = re.compile(r"\([^()]*\)")
 
 
@@ -275,7 +275,10 @@ def _iter_cell_secrets(
                 is_named_uuid = name == previous_name and column not in id_columns and _is_uuid_cell(cell)
                 if name == header_name or is_named_uuid or _looks_like_bare_secret(name, cell):
                     yield from _iter_secret_words(name, cell, offset)
-            cell_name = previous_name = read_name(cell) or ""
+            cell_name = read_name(cell) or ""
+            # A row may have a value for each environment.
+            if cell.strip() and not (previous_name and _is_uuid_cell(cell)):
+                previous_name = cell_name
             if rate_secret_likelihood(cell_name) is SecretLikelihood.SURE:
                 row_name = possible_names[column] = cell_name
             elif cell_name:  # a name with further words displaces no surer one

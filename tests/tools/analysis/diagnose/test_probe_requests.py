@@ -51,7 +51,7 @@ def count_failed_requests(texts, probe_path=None):
         ("/up", "up?full=1"),
         ("/", ""),
         ("/k8s/ready", None),
-        ("/_healthcheck", None),
+        ("/_health_status", None),
         ("/selftest", ["sh", "-c", "curl -f localhost:80/selftest"]),
     ],
 )

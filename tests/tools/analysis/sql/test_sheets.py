@@ -250,6 +250,7 @@ def test_a_list_of_settings_shows_no_secret_as_a_column_name(first_row, names):
         ["00:1a:2b:3c:4d:5e", "0c:9f:e1:a7:b2:c4", "f4:d3:88:1b:6e:07"],
     ],
 )
-def test_ids_below_a_password_do_not_make_it_a_column_name(names):
-    types, _, _ = read_sheet("db_password;sunflower\n" + "".join(f"{name};tenant\n" for name in names))
+@pytest.mark.parametrize("setting", ["db_password", "db_pass"])
+def test_ids_below_a_password_do_not_make_it_a_column_name(setting, names):
+    types, _, _ = read_sheet(f"{setting};sunflower\n" + "".join(f"{name};tenant\n" for name in names))
     assert "sunflower" not in types

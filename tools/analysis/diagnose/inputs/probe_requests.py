@@ -18,7 +18,7 @@ type Response = tuple[WorkloadLogLine, str]
 _PROBER_PATTERN = compile_linear(r"kube-probe|(?:prometheus|healthchecker|googlehc)/\d", ignore_case=True)
 _GRPC_HEALTH_SERVICE = "grpc.health.v1.Health"
 _HEALTH_PATH_PATTERN = compile_linear(
-    r"/_?(?:health(?:[yz]|_?check)?|readyz?|livez?|metrics|ping|status)\b|prometheus", ignore_case=True
+    r"/_?(?:health|(?:readyz?|livez?|metrics|ping|status)\b)|prometheus", ignore_case=True
 )
 _MAX_HEALTH_PATHS = 4
 """Probes repeat a few paths. More paths, such as `/orders/7/status` and `/orders/8/status`, are those of users."""

@@ -17,7 +17,7 @@ from interlock.core.errors import BadInput
 from interlock.core.redaction import Redactor
 from interlock.core.redaction.guards import is_password_looking, is_random_looking, is_uuid
 from interlock.core.redaction.markers import has_secret_marker
-from interlock.core.redaction.names import has_password_word
+from interlock.core.redaction.names import has_password_word, is_password_name
 from interlock.core.redaction.rules.documents import map_secret_names
 from interlock.core.text.wording import truncate_words_with_ellipsis
 from interlock.tools.analysis.sql.files.packing import PackedTable, require_table_size
@@ -185,7 +185,7 @@ def _heads_column_of_secrets(header: list[str], rows: Rows, redacted_rows: Rows)
 
 def _count_sure_secrets(column_name: str, hidden_cells: list[str]) -> int:
     """Count the cells that cannot be names of settings. A password can be a plain word, so ids prove nothing there."""
-    if has_password_word(column_name):
+    if has_password_word(column_name) or is_password_name(column_name):
         return sum(not (_may_name_setting(cell) or is_uuid(cell)) for cell in hidden_cells)
     if _are_keys_of_one_kind(set(hidden_cells)):
         return len(hidden_cells)
