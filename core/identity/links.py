@@ -14,7 +14,7 @@ from __future__ import annotations
 from dataclasses import dataclass
 from datetime import datetime
 
-from sqlalchemy import select, union_all
+from sqlalchemy import bindparam, select, union_all
 
 from interlock.core.clock import Clock
 from interlock.core.identity.last_signins import SIGNIN_TTL
@@ -33,6 +33,8 @@ _NAMES = union_all(
     select(signin.c.principal, signin.c.address).where(signin.c.address != ""),
 ).subquery()
 _IDS_WITH_ADDRESS = select(_NAMES.c.principal).where(_NAMES.c.name.contains("@"))
+_NAMES_OF_IDS = select(_NAMES.c.name).where(_NAMES.c.principal.in_(bindparam("ids", expanding=True)))
+_IDS_WITH_NAMES = select(_NAMES.c.principal).where(_NAMES.c.name.in_(bindparam("names", expanding=True)))
 
 
 @dataclass(frozen=True)
@@ -51,8 +53,8 @@ class IdentityLinks:
             while new_ids:
                 new_ids = new_ids.union(*map(self.people.list_ids_of_person, new_ids))
                 linked_ids |= new_ids
-                names = connection.scalars(select(_NAMES.c.name).where(_NAMES.c.principal.in_(new_ids))).all()
-                namesakes = connection.scalars(select(_NAMES.c.principal).where(_NAMES.c.name.in_(names)))
+                names = connection.scalars(_NAMES_OF_IDS, {"ids": list(new_ids)}).all()
+                namesakes = connection.scalars(_IDS_WITH_NAMES, {"names": names}) if names else ()
                 new_ids = set(namesakes) - linked_ids
         return frozenset(linked_ids)
 
