@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import json
 from collections.abc import Callable, Iterator
-from contextlib import ExitStack, contextmanager
+from contextlib import ExitStack
 from pathlib import Path
 from typing import Any
 
@@ -17,9 +17,11 @@ from interlock.core.identity import Principal
 from interlock.core.messaging.events import Event
 from interlock.core.settings import Settings
 from tests.fakes.small_cluster import SmallCluster
-from tests.support.database.migrated import migrated
-from tests.support.demo_runtime import cache, demo, in_git  # noqa: F401  fixtures
-from tests.support.scripted_product import example_package, install_package, open_product, serve_http  # noqa: F401  fixtures
+from tests.support.demo_runtime import cache, demo, in_git
+from tests.support.installation import copy_installation
+from tests.support.scripted_product import example_package, install_package, open_product, serve_http
+
+__all__ = ["cache", "demo", "example_package", "in_git", "install_package", "open_product", "serve_http"]
 
 Json = dict[str, Any]
 ANA = Principal(id="local:ana")
@@ -203,22 +205,9 @@ def replay(tmp_path_factory: pytest.TempPathFactory) -> Path:
     return root
 
 
-@pytest.fixture(scope="session")
-def replay_cache(tmp_path_factory: pytest.TempPathFactory) -> Path:
-    """The cache folder of all tests that use `opened`, so that the runbooks and the replay's code are indexed once."""
-    return tmp_path_factory.mktemp("replay-cache")
-
-
 @pytest.fixture
-def opened(tmp_path: Path, replay: Path, replay_cache: Path) -> Iterator[Callable[..., Runtime]]:
+def opened(tmp_path: Path, replay: Path, cache: Path) -> Iterator[Callable[..., Runtime]]:
     """Opens runtimes with a state of this test's own; keyword arguments are settings of the agent."""
-    with contextmanager(_opener)(tmp_path, replay, replay_cache) as call:
-        yield call
-
-
-def _opener(tmp_path: Path, replay: Path, replay_cache: Path) -> Iterator[Callable[..., Runtime]]:
-    from contextlib import ExitStack
-
     with ExitStack() as stack:
 
         def call(
@@ -229,8 +218,8 @@ def _opener(tmp_path: Path, replay: Path, replay_cache: Path) -> Iterator[Callab
                     Settings({"agent": dict(agent)}),
                     principal=ANA,
                     replay=replay,
-                    state_dir=state or migrated(tmp_path / "state"),
-                    cache_dir=replay_cache,
+                    state_dir=state or copy_installation(tmp_path / "state"),
+                    cache_dir=cache,
                     environment=environment or {},
                 )
             )
@@ -251,14 +240,8 @@ def answered() -> Callable[[Iterator[Event]], Json]:
     return follow
 
 
-@pytest.fixture(scope="session")
-def pages(tmp_path_factory: pytest.TempPathFactory) -> Path:
-    """Where the runbooks are indexed once for all tests that use `brief`."""
-    return tmp_path_factory.mktemp("pages")
-
-
 @pytest.fixture
-def brief(tmp_path: Path, pages: Path, answered: Callable[[Iterator[Event]], Json]) -> Callable[..., str]:
+def brief(tmp_path: Path, cache: Path, answered: Callable[[Iterator[Event]], Json]) -> Callable[..., str]:
     """Asks questions about a small cluster, each after the first as a follow-up, and gives the brief of the last answer."""
 
     def ask(cluster: SmallCluster, *questions: str) -> str:
@@ -266,8 +249,8 @@ def brief(tmp_path: Path, pages: Path, answered: Callable[[Iterator[Event]], Jso
             Settings({}),
             principal=ANA,
             replay=cluster.write(tmp_path / "cluster"),
-            state_dir=migrated(tmp_path / "state"),
-            cache_dir=pages,
+            state_dir=copy_installation(tmp_path / "state"),
+            cache_dir=cache,
             environment={},
         ) as runtime:
             for place, question in enumerate(questions):

@@ -12,7 +12,7 @@ import yaml
 from interlock.agent.runtime import open_runtime
 from interlock.core.identity import Principal
 from interlock.core.settings import Settings
-from tests.support.database.migrated import migrated
+from tests.support.installation import copy_installation
 
 pytestmark = pytest.mark.system
 
@@ -31,7 +31,7 @@ NAMES = (
 @pytest.mark.shared
 @pytest.mark.parametrize("name", NAMES)
 def test_a_public_incident_is_answered(
-    name: str, shared_dir: Path, tmp_path: Path, answered: Callable[..., dict[str, Any]]
+    name: str, shared_dir: Path, tmp_path: Path, cache: Path, answered: Callable[..., dict[str, Any]]
 ) -> None:
     folder = shared_dir / "data" / "incidents-dev" / name
     expected = yaml.safe_load((folder / "expected.yml").read_text())
@@ -39,8 +39,8 @@ def test_a_public_incident_is_answered(
         Settings({}),
         principal=Principal(id="local:ana"),
         replay=folder,
-        state_dir=migrated(tmp_path / "state"),
-        cache_dir=tmp_path / "cache",
+        state_dir=copy_installation(tmp_path / "state"),
+        cache_dir=cache,
         environment={},
     ) as runtime:
         answer = answered(runtime.triage(runtime.recorded_alert()))
@@ -53,14 +53,14 @@ def test_a_public_incident_is_answered(
 
 
 def test_the_demo_is_answered(
-    repo_root: Path, tmp_path: Path, answered: Callable[..., dict[str, Any]]
+    repo_root: Path, tmp_path: Path, cache: Path, answered: Callable[..., dict[str, Any]]
 ) -> None:
     with open_runtime(
         Settings({}),
         principal=Principal(id="local:ana"),
         replay=repo_root / "replay" / "incidents" / "demo",
-        state_dir=migrated(tmp_path / "state"),
-        cache_dir=tmp_path / "cache",
+        state_dir=copy_installation(tmp_path / "state"),
+        cache_dir=cache,
         environment={},
     ) as runtime:
         answer = answered(runtime.triage(runtime.recorded_alert()))

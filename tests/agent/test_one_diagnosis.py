@@ -21,9 +21,9 @@ INCIDENTS = sorted(
 @pytest.mark.matrix
 @pytest.mark.system
 @pytest.mark.parametrize("incident", INCIDENTS, ids=lambda folder: folder.name)
-def test_chat_says_what_the_tool_says(incident: Path, tmp_path: Path, pages: Path) -> None:
+def test_chat_says_what_the_tool_says(incident: Path, tmp_path: Path, cache: Path) -> None:
     migrated(tmp_path / "state")
-    with opened(tmp_path, incident, cache=pages) as runtime:
+    with opened(tmp_path, incident, cache=cache) as runtime:
         every = parse_problems(runtime.call_tool("diagnose", {}).data)
         namespaces = list(dict.fromkeys(each.subject.namespace for each in every if each.is_ongoing))
         assert bool(namespaces) != str(answered(runtime, "what is wrong?")["brief"]).startswith(

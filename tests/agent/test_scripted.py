@@ -12,6 +12,7 @@ from evals.scripted import Says, ScriptedModel
 from interlock.agent.runtime import open_runtime
 from interlock.core.identity import Principal
 from interlock.core.settings import Settings
+from tests.support.installation import copy_installation
 
 Follow = Callable[..., dict[str, Any]]
 
@@ -24,14 +25,14 @@ def script(messages: Sequence[BaseMessage], tools: frozenset[str]) -> Says:
 
 
 def test_a_scripted_model_answers_and_its_lie_is_found(
-    replay: Path, tmp_path: Path, answered: Follow
+    replay: Path, tmp_path: Path, cache: Path, answered: Follow
 ) -> None:
     with open_runtime(
         Settings({}),
         principal=Principal(id="local:eval"),
         replay=replay,
-        state_dir=tmp_path / "state",
-        cache_dir=tmp_path / "cache",
+        state_dir=copy_installation(tmp_path / "state"),
+        cache_dir=cache,
         environment={},
         model=lambda: ScriptedModel(script=script),
     ) as runtime:

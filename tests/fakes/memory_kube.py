@@ -155,13 +155,13 @@ def shift_times_to_now(objects):
 
 
 @contextmanager
-def open_runtime_with(folder, settings, **options):
+def open_runtime_with(folder, settings, *, cache_dir=None, **options):
     """Open the product as Ana."""
     with open_runtime(
         Settings(settings),
         principal=ANA,
         state_dir=migrated(folder / "state"),
-        cache_dir=folder / "cache",
+        cache_dir=cache_dir or folder / "cache",
         environment={},
         **options,
     ) as runtime:

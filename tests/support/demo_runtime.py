@@ -18,7 +18,7 @@ from interlock.agent.runtime import Runtime, open_runtime
 from interlock.core.identity import Principal
 from interlock.core.settings import Settings
 from tests.fakes.changing import ANA, PEOPLE, bundle
-from tests.support.database.migrated import migrated
+from tests.support.installation import copy_installation
 
 DEMO = Path(interlock.__file__).parent / "replay" / "incidents" / "demo"
 WHY = "why does checkout-api fail?"
@@ -49,7 +49,7 @@ def opened(
 ) -> Iterator[Runtime]:
     """The product, as Ana."""
     with open_runtime(
-        Settings(settings), principal=Principal(ANA), replay=replay, state_dir=migrated(home / "state"),
+        Settings(settings), principal=Principal(ANA), replay=replay, state_dir=copy_installation(home / "state"),
         cache_dir=cache, environment={}, model=model,
     ) as runtime:  # fmt: skip
         yield runtime

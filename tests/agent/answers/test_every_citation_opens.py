@@ -20,7 +20,7 @@ from interlock.agent.runtime import Runtime, open_runtime
 from interlock.core.evidence.model import Evidence
 from interlock.core.identity import Principal
 from interlock.core.settings import Settings
-from tests.support.database.migrated import migrated
+from tests.support.installation import copy_installation
 
 pytestmark = pytest.mark.system
 
@@ -68,13 +68,13 @@ def reopened(runtime: Runtime, evidence: Evidence) -> Evidence:
 
 
 @pytest.fixture
-def opened(tmp_path: Path, request: pytest.FixtureRequest) -> Iterator[Runtime]:
+def opened(tmp_path: Path, cache: Path, request: pytest.FixtureRequest) -> Iterator[Runtime]:
     with open_runtime(
         Settings({}),
         principal=ANA,
         replay=request.param,
-        state_dir=migrated(tmp_path / "state"),
-        cache_dir=tmp_path / "cache",
+        state_dir=copy_installation(tmp_path / "state"),
+        cache_dir=cache,
         environment={},
     ) as runtime:
         yield runtime
@@ -102,14 +102,16 @@ def test_every_citation_opens_to_what_the_claim_says(opened: Runtime) -> None:
 @pytest.mark.matrix
 @pytest.mark.shared
 @pytest.mark.parametrize("number", PUBLIC)
-def test_every_citation_of_a_public_incident_opens(number: str, shared_dir: Path, tmp_path: Path) -> None:
+def test_every_citation_of_a_public_incident_opens(
+    number: str, shared_dir: Path, tmp_path: Path, cache: Path
+) -> None:
     folder = next((shared_dir / "data" / "incidents-dev").glob(f"{number}-*"))
     with open_runtime(
         Settings({}),
         principal=ANA,
         replay=folder,
-        state_dir=migrated(tmp_path / "s"),
-        cache_dir=tmp_path / "c",
+        state_dir=copy_installation(tmp_path / "s"),
+        cache_dir=cache,
         environment={},
     ) as runtime:
         assert _checked(runtime) >= 2

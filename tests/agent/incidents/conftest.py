@@ -15,9 +15,11 @@ from interlock.core.errors import Unreachable
 from interlock.core.identity import Principal
 from interlock.core.messaging.chat_threads import PostedMessage, Thread, ThreadMessage
 from interlock.core.settings import Settings
-from tests.support.database.migrated import migrated
+from tests.support.installation import copy_installation
 
 DEMO = Path(interlock.__file__).parent / "replay" / "incidents" / "demo"
+on_small_cluster = pytest.mark.parametrize("runtime", ["small"], indirect=True)
+"""For a test of `runtime` that does not look at what a triage finds."""
 
 
 def alert(name: str = "CheckoutErrorRateHigh", **given: Any) -> dict[str, Any]:
@@ -69,21 +71,16 @@ def chat() -> Chat:
     return Chat()
 
 
-@pytest.fixture(scope="session")
-def indexed(tmp_path_factory: pytest.TempPathFactory) -> Path:
-    """What was indexed once."""
-    return tmp_path_factory.mktemp("cache")
-
-
 @pytest.fixture
-def runtime(tmp_path: Path, indexed: Path) -> Iterator[Runtime]:
+def runtime(request: pytest.FixtureRequest, tmp_path: Path, cache: Path, replay: Path) -> Iterator[Runtime]:
     """The product on the demo incident, with a channel for threads."""
+    needs_demo = getattr(request, "param", "demo") == "demo"
     with open_runtime(
         Settings({"alerts": {"channel": "C1"}}),
         principal=Principal("local:ana"),
-        replay=DEMO,
-        state_dir=migrated(tmp_path / "state"),
-        cache_dir=indexed,
+        replay=DEMO if needs_demo else replay,
+        state_dir=copy_installation(tmp_path / "state"),
+        cache_dir=cache,
         environment={},
     ) as opened:
         yield opened

@@ -22,13 +22,13 @@ from interlock.core.messaging.leased_jobs import JobQueue
 from interlock.core.settings import Settings
 from interlock.replay.manifest import Replay
 from interlock.replay.server import create_replay_server
-from tests.support.database.migrated import migrated
+from tests.support.installation import copy_installation
 
 DEMO = Path(interlock.__file__).parent / "replay" / "incidents" / "demo"
 
 
 @pytest.fixture
-def open_clusters(tmp_path):
+def open_clusters(tmp_path, cache):
     with ExitStack() as stack:
         url = stack.enter_context(create_replay_server(Replay.load(DEMO))).url
 
@@ -37,8 +37,8 @@ def open_clusters(tmp_path):
             runtime = open_runtime(
                 Settings({"clusters": clusters}),
                 principal=Principal("local:ana"),
-                state_dir=migrated(tmp_path / "state"),
-                cache_dir=tmp_path / "cache",
+                state_dir=copy_installation(tmp_path / "state"),
+                cache_dir=cache,
                 environment={},
             )
             return stack.enter_context(runtime)

@@ -13,7 +13,7 @@ from interlock.core.identity import Principal
 from interlock.core.settings import Settings
 from interlock.surfaces.alerts.background import create_incident_worker
 from tests.agent.incidents.conftest import DEMO, Chat
-from tests.support.database.migrated import migrated
+from tests.support.installation import copy_installation
 
 pytestmark = pytest.mark.system
 
@@ -22,13 +22,13 @@ SHIPPED = sorted(path.parent for path in DEMO.parent.glob("*/replay.yaml"))
 
 @pytest.mark.matrix
 @pytest.mark.parametrize("replay", SHIPPED, ids=lambda path: path.name)
-def test_it_names_cause_time_and_next_step_in_ten_lines(replay: Path, indexed: Path, tmp_path: Path) -> None:
+def test_it_names_cause_time_and_next_step_in_ten_lines(replay: Path, cache: Path, tmp_path: Path) -> None:
     with open_runtime(
         Settings({"alerts": {"channel": "C1"}}),
         principal=Principal("local:ana"),
         replay=replay,
-        state_dir=migrated(tmp_path / "state"),
-        cache_dir=indexed,
+        state_dir=copy_installation(tmp_path / "state"),
+        cache_dir=cache,
         environment={},
     ) as runtime:
         client, chat = IncidentClient(runtime), Chat()

@@ -14,11 +14,11 @@ from tests.support.database.migrated import migrated
 FORBID_SHOP = '@id("not-shop") forbid(principal, action == Interlock::Action::"read", resource) when { context.namespace == "shop" };'
 
 
-def test_a_hidden_incident_does_not_push_a_visible_one_off_the_list(tmp_path, indexed):
+def test_a_hidden_incident_does_not_push_a_visible_one_off_the_list(tmp_path, cache):
     settings = Settings({"policy": {"bundle": str(bundle(tmp_path / "policy", extra=FORBID_SHOP))}})
     user, state_dir = Principal(ANA), migrated(tmp_path / "state")
     with open_runtime(
-        settings, principal=user, replay=DEMO, state_dir=state_dir, cache_dir=indexed, environment={}
+        settings, principal=user, replay=DEMO, state_dir=state_dir, cache_dir=cache, environment={}
     ) as runtime:
         client = IncidentClient(runtime)
         alerts = [

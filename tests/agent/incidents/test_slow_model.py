@@ -22,7 +22,7 @@ from tests.support.incidents import SENDER
 
 
 @pytest.mark.system
-def test_more_triages_than_slots_wait_for_the_model_and_count_toward_the_hourly_limit(tmp_path, indexed):
+def test_more_triages_than_slots_wait_for_the_model_and_count_toward_the_hourly_limit(tmp_path, cache):
     allowed_count = MODEL_JOBS_AT_ONCE + 1
     requests, release = Queue(), threading.Event()
 
@@ -32,7 +32,7 @@ def test_more_triages_than_slots_wait_for_the_model_and_count_toward_the_hourly_
         return Says("I cannot tell.")
 
     settings = {"alerts": {"group_by_cause": False, "triages_per_hour": allowed_count}}
-    with opened(tmp_path, indexed, settings, model=lambda: ScriptedModel(script=answer_late)) as runtime:
+    with opened(tmp_path, cache, settings, model=lambda: ScriptedModel(script=answer_late)) as runtime:
         client = IncidentClient(runtime)
         triage = IncidentTriage(runtime, client.incidents, client.settings)
         worker = IncidentWorker(client.incidents, triage, None)
@@ -59,7 +59,7 @@ def send_alert(client, number):
 
 
 @pytest.mark.system
-def test_the_thread_begins_while_the_model_sends_nothing(tmp_path, indexed):
+def test_the_thread_begins_while_the_model_sends_nothing(tmp_path, cache):
     has_posted = threading.Event()
     is_answering = threading.Event()
 
@@ -76,7 +76,7 @@ def test_the_thread_begins_while_the_model_sends_nothing(tmp_path, indexed):
 
     settings = {"alerts": {"channel": "COPS"}}
     with opened(
-        tmp_path, indexed, settings, model=lambda: ScriptedModel(script=answer_after_the_notice)
+        tmp_path, cache, settings, model=lambda: ScriptedModel(script=answer_after_the_notice)
     ) as runtime:
         client, chat = IncidentClient(runtime), WatchedChat()
         send_alert(client, 1)

@@ -23,7 +23,6 @@ from interlock.tools.analysis.diagnose.causes_only import DiagnoseCauses
 from interlock.tools.analysis.diagnose.problem import parse_problems
 from tests.agent.incidents.conftest import alert, webhook
 from tests.fakes.small_cluster import SmallCluster, crashing, pod_name
-from tests.support.database.migrated import migrated
 from tests.support.incidents import (
     ANA,
     SENDER,
@@ -32,6 +31,7 @@ from tests.support.incidents import (
     post_due_incidents,
     receive_alert,
 )
+from tests.support.installation import copy_installation
 from tests.tools.analysis.diagnose.dump import waiting
 
 pytestmark = pytest.mark.system
@@ -62,11 +62,11 @@ def replay(tmp_path_factory):
 
 
 @contextmanager
-def open_incidents(replay, folder, indexed, chat, **settings):
+def open_incidents(replay, folder, cache, chat, **settings):
     """Yield the client, and a function that delivers alerts one by one and then lets the worker finish."""
     with open_runtime(
         Settings({"alerts": {"channel": "C1", **settings}}), principal=ANA, replay=replay,
-        state_dir=migrated(folder / "state"), cache_dir=indexed, environment={},
+        state_dir=copy_installation(folder / "state"), cache_dir=cache, environment={},
     ) as runtime:  # fmt: skip
         client = IncidentClient(runtime)
         worker = create_incident_worker(runtime, client, chat)
@@ -97,14 +97,14 @@ def list_alerted_namespaces(client):
 
 @pytest.mark.matrix(keep=1)
 @pytest.mark.parametrize("seed", [1, 2])
-def test_one_cause_is_one_incident_whatever_the_rules_and_their_order(replay, tmp_path, indexed, chat, seed):
+def test_one_cause_is_one_incident_whatever_the_rules_and_their_order(replay, tmp_path, cache, chat, seed):
     alerts = [
         build_alert("KubePodNotReady", "core", "ledger"),
         build_alert("KubePodNotReady", "catalog", "search"),
     ]
     alerts += [build_alert(f"Errors{namespace}", namespace, "api") for namespace in CLIENT_NAMESPACES]
     random.Random(seed).shuffle(alerts)
-    with open_incidents(replay, tmp_path, indexed, chat) as (client, deliver):
+    with open_incidents(replay, tmp_path, cache, chat) as (client, deliver):
         ids = [*deliver(*alerts[:seed]), *deliver(*alerts[seed:])]
         assert list_alerted_namespaces(client) == [["catalog"], sorted(["core", *CLIENT_NAMESPACES])]
         assert [incident.triages for incident in client.list(ANA)] == [1, 1] and len(chat.roots) == 2
@@ -115,7 +115,7 @@ def test_one_cause_is_one_incident_whatever_the_rules_and_their_order(replay, tm
 
 @pytest.mark.matrix(keep=1)
 @pytest.mark.parametrize("seed", [1, 2, 3])
-def test_a_slow_replica_makes_the_same_incidents(replay, tmp_path, indexed, chat, seed, monkeypatch):
+def test_a_slow_replica_makes_the_same_incidents(replay, tmp_path, cache, chat, seed, monkeypatch):
     alerts = [build_alert(f"Errors{namespace}", namespace, "api") for namespace in CLIENT_NAMESPACES]
     alerts.append(build_alert("NotReady", "core", "ledger"))
     random.Random(seed).shuffle(alerts)
@@ -127,7 +127,7 @@ def test_a_slow_replica_makes_the_same_incidents(replay, tmp_path, indexed, chat
             lost_seconds[0] += 60
 
     monkeypatch.setattr(time, "monotonic", lambda: read_seconds() + lost_seconds[0])
-    with open_incidents(replay, tmp_path, indexed, chat) as (client, deliver):
+    with open_incidents(replay, tmp_path, cache, chat) as (client, deliver):
         client._runtime.audit.observe(slow_down_grouping)
         for sent_alert in alerts:
             deliver(sent_alert)
@@ -140,9 +140,9 @@ def test_a_slow_replica_makes_the_same_incidents(replay, tmp_path, indexed, chat
     [("core", "ledger", True), ("catalog", "search", True), ("web", "api", True), ("risk", "api", False)],
 )
 def test_grouping_stops_at_object_states_and_finds_the_cause_of_a_whole_diagnosis(
-    replay, tmp_path, indexed, chat, namespace, workload, stops_early
+    replay, tmp_path, cache, chat, namespace, workload, stops_early
 ):
-    with open_incidents(replay, tmp_path, indexed, chat) as (client, _):
+    with open_incidents(replay, tmp_path, cache, chat) as (client, _):
         (member,) = client.get(ANA, receive_alert(client, build_alert("Errors", namespace, workload))).alerts
         arguments = {"alert": {"name": "Errors", "labels": dict(member.labels)}}
         runner = client._runtime.calls(ANA, "")
@@ -154,8 +154,8 @@ def test_grouping_stops_at_object_states_and_finds_the_cause_of_a_whole_diagnosi
     assert (not short_result.data["claims"]) == stops_early
 
 
-def test_an_alert_that_joins_is_posted_before_its_cause_is_known(replay, tmp_path, indexed, chat):
-    with open_incidents(replay, tmp_path, indexed, chat) as (client, _):
+def test_an_alert_that_joins_is_posted_before_its_cause_is_known(replay, tmp_path, cache, chat):
+    with open_incidents(replay, tmp_path, cache, chat) as (client, _):
         worker = create_incident_worker(client._runtime, client, chat)
         receive_alert(client, build_alert("KubePodNotReady", "core", "ledger"))
         post_due_incidents(worker)
@@ -168,9 +168,9 @@ def test_an_alert_that_joins_is_posted_before_its_cause_is_known(replay, tmp_pat
 
 
 def test_workloads_that_miss_one_outside_host_are_one_incident_after_one_diagnosis(
-    replay, tmp_path, indexed, chat
+    replay, tmp_path, cache, chat
 ):
-    with open_incidents(replay, tmp_path, indexed, chat) as (client, deliver):
+    with open_incidents(replay, tmp_path, cache, chat) as (client, deliver):
         deliver(*(build_alert(f"Errors{namespace}", namespace, "api") for namespace in OUTSIDE_NAMESPACES))
         assert list_alerted_namespaces(client) == [[*OUTSIDE_NAMESPACES]]
         calls = [entry.body for entry in client._runtime.audit.tail(500) if entry.kind == "tool.intent"]
@@ -182,15 +182,15 @@ def test_workloads_that_miss_one_outside_host_are_one_incident_after_one_diagnos
     [{"group_by_cause": False}, {"rules": [{"namespace": ["web"], "channel": "C2"}]}],
     ids=["off", "other channel"],
 )
-def test_the_settings_keep_incidents_of_one_cause_apart(replay, tmp_path, indexed, chat, settings):
-    with open_incidents(replay, tmp_path, indexed, chat, **settings) as (client, deliver):
+def test_the_settings_keep_incidents_of_one_cause_apart(replay, tmp_path, cache, chat, settings):
+    with open_incidents(replay, tmp_path, cache, chat, **settings) as (client, deliver):
         deliver(build_alert("Crashes", "core", "ledger"), build_alert("Errors", "web", "api"))
         assert list_alerted_namespaces(client) == [["core"], ["web"]]
 
 
 @pytest.mark.parametrize("is_posted", [True, False])
-def test_a_merged_incident_leaves_at_most_a_pointer(replay, tmp_path, indexed, chat, is_posted):
-    with open_incidents(replay, tmp_path, indexed, chat) as (client, deliver):
+def test_a_merged_incident_leaves_at_most_a_pointer(replay, tmp_path, cache, chat, is_posted):
+    with open_incidents(replay, tmp_path, cache, chat) as (client, deliver):
         worker = create_incident_worker(client._runtime, client, chat)
         first_id = receive_alert(client, build_alert("Crashes", "core", "ledger"))
         second_id = receive_alert(client, build_alert("Errors", "web", "api"))
@@ -205,8 +205,8 @@ def test_a_merged_incident_leaves_at_most_a_pointer(replay, tmp_path, indexed, c
 
 
 @pytest.mark.parametrize("is_queued", [False, True])
-def test_an_incident_in_whose_thread_somebody_asked_is_not_merged(replay, tmp_path, indexed, chat, is_queued):
-    with open_incidents(replay, tmp_path, indexed, chat) as (client, deliver):
+def test_an_incident_in_whose_thread_somebody_asked_is_not_merged(replay, tmp_path, cache, chat, is_queued):
+    with open_incidents(replay, tmp_path, cache, chat) as (client, deliver):
         incidents = client.incidents
         receive_alert(client, build_alert("Crashes", "core", "ledger"))
         second_id = receive_alert(client, build_alert("Errors", "web", "api"))
@@ -222,8 +222,8 @@ def test_an_incident_in_whose_thread_somebody_asked_is_not_merged(replay, tmp_pa
         assert list_alerted_namespaces(client) == [["core"], ["web"]]
 
 
-def test_another_cause_gets_its_thread_while_the_first_triage_runs(replay, tmp_path, indexed, chat):
-    with open_incidents(replay, tmp_path, indexed, chat) as (client, _):
+def test_another_cause_gets_its_thread_while_the_first_triage_runs(replay, tmp_path, cache, chat):
+    with open_incidents(replay, tmp_path, cache, chat) as (client, _):
         worker = create_incident_worker(client._runtime, client, chat)
         first_id = receive_alert(client, build_alert("KubePodNotReady", "core", "ledger"))
         assert JobQueue(client.incidents.store, client.incidents.clock, "busy").lease_next_job(
@@ -240,12 +240,12 @@ def test_another_cause_gets_its_thread_while_the_first_triage_runs(replay, tmp_p
 @pytest.mark.matrix(keep=1)
 @pytest.mark.parametrize("seed", [1, 2, 3])
 def test_two_replicas_that_run_all_jobs_at_once_end_with_one_finding_a_cause(
-    replay, tmp_path, indexed, chat, seed
+    replay, tmp_path, cache, chat, seed
 ):
     alerts = [build_alert("NotReady", "core", "ledger"), build_alert("NotReady", "catalog", "search")]
     alerts += [build_alert(f"Errors{namespace}", namespace, "api") for namespace in CLIENT_NAMESPACES]
     random.Random(seed).shuffle(alerts)
-    with open_incidents(replay, tmp_path, indexed, chat) as (client, _), ThreadPoolExecutor(8) as pool:
+    with open_incidents(replay, tmp_path, cache, chat) as (client, _), ThreadPoolExecutor(8) as pool:
         runners = []
         for _replica in range(2):
             worker = create_incident_worker(client._runtime, client, chat)

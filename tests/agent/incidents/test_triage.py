@@ -24,9 +24,9 @@ from interlock.core.messaging.leased_jobs import JobQueue
 from interlock.core.settings import Settings
 from interlock.surfaces.alerts.background import create_incident_worker
 from interlock.surfaces.incidents import format_incident_headline
-from tests.agent.incidents.conftest import DEMO, Chat, alert, webhook
-from tests.support.database.migrated import migrated
+from tests.agent.incidents.conftest import DEMO, Chat, alert, on_small_cluster, webhook
 from tests.support.incidents import ANA, SENDER, make_due
+from tests.support.installation import copy_installation
 
 pytestmark = pytest.mark.system
 
@@ -79,6 +79,7 @@ def test_an_alert_is_posted_before_any_read_and_its_answer_takes_that_place(
     assert "Looking into it." in looking and "killed for memory" in found
 
 
+@on_small_cluster
 def test_names_that_arrive_together_share_one_triage_and_one_reply(
     runtime: Runtime, client: IncidentClient, chat: Chat
 ) -> None:
@@ -93,6 +94,7 @@ def test_names_that_arrive_together_share_one_triage_and_one_reply(
     assert "10 alerts" in chat.messages[f"incident:{id}:first"][-1].split("\n")[0]
 
 
+@on_small_cluster
 def test_what_a_dead_process_left_is_finished_and_not_said_again(
     runtime: Runtime, client: IncidentClient, chat: Chat
 ) -> None:
@@ -111,6 +113,7 @@ def test_what_a_dead_process_left_is_finished_and_not_said_again(
     assert {key: len(texts) for key, texts in chat.messages.items()} == {f"incident:{id}:first": 1}
 
 
+@on_small_cluster
 def test_a_chat_that_is_down_is_told_later_without_another_triage(
     runtime: Runtime, client: IncidentClient, chat: Chat
 ) -> None:
@@ -147,6 +150,7 @@ def test_secrets_in_an_alert_are_not_kept(client: IncidentClient) -> None:
     assert secret not in str(client.get(ANA, id).to_detailed_json())
 
 
+@on_small_cluster
 def test_what_is_found_without_the_lease_is_dropped(runtime: Runtime, client: IncidentClient) -> None:
     id = bring(client, alert())
     triage = IncidentTriage(runtime, client.incidents, client.settings)
@@ -208,12 +212,12 @@ def test_of_many_names_the_timeline_keeps_as_many_as_the_database_holds(client: 
     assert len(client.get(ANA, id).events[-1].principal) == 256
 
 
-def test_without_a_cluster_the_next_step_is_to_name_one(tmp_path: Path) -> None:
+def test_without_a_cluster_the_next_step_is_to_name_one(tmp_path: Path, cache: Path) -> None:
     with open_runtime(
         Settings({}),
         principal=ANA,
-        state_dir=migrated(tmp_path / "state"),
-        cache_dir=tmp_path / "cache",
+        state_dir=copy_installation(tmp_path / "state"),
+        cache_dir=cache,
         environment={"KUBECONFIG": str(tmp_path / "none")},
     ) as runtime:
         client = IncidentClient(runtime)
@@ -221,13 +225,13 @@ def test_without_a_cluster_the_next_step_is_to_name_one(tmp_path: Path) -> None:
     assert incident.brief.endswith(NO_CLUSTER_STEP)
 
 
-def test_an_answer_without_an_opening_sentence_still_ends_the_triage(tmp_path, indexed, chat):
+def test_an_answer_without_an_opening_sentence_still_ends_the_triage(tmp_path, cache, chat):
     with open_runtime(
         Settings({"alerts": {"channel": "C1"}}),
         principal=ANA,
         replay=DEMO,
-        state_dir=migrated(tmp_path / "state"),
-        cache_dir=indexed,
+        state_dir=copy_installation(tmp_path / "state"),
+        cache_dir=cache,
         environment={},
         model=lambda: ScriptedModel(
             script=lambda _messages, _tools: Says("Note: I could not read the logs.")
@@ -240,6 +244,7 @@ def test_an_answer_without_an_opening_sentence_still_ends_the_triage(tmp_path, i
     assert NO_SUMMARY_TEXT in chat.messages[f"incident:{incident.id}:first"][-1].replace("\n", " ")
 
 
+@on_small_cluster
 def test_a_namespace_that_joins_during_the_triage_still_limits_the_readers(
     runtime: Runtime, client: IncidentClient
 ) -> None:

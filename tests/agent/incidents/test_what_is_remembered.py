@@ -96,9 +96,9 @@ def test_a_postmortem_is_told_from_records_and_outside_text_stays_text(runtime: 
     assert "http://evil" not in told and "<b>" not in told and "@here" not in told
 
 
-def test_the_commands_tell_the_same(tmp_path: Any, indexed: Any, runtime: Runtime) -> None:
+def test_the_commands_tell_the_same(tmp_path: Any, cache: Any, runtime: Runtime) -> None:
     incident = triage_alerts(runtime, alert(**BEGAN))
-    home = {"INTERLOCK_STATE_DIR": str(tmp_path / "state"), "INTERLOCK_CACHE_DIR": str(indexed)}
+    home = {"INTERLOCK_STATE_DIR": str(tmp_path / "state"), "INTERLOCK_CACHE_DIR": str(cache)}
 
     def run(*words: str) -> str:
         done = CliRunner().invoke(cli, [*words, "--replay", str(DEMO)], env=home)

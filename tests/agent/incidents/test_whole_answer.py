@@ -24,7 +24,7 @@ ANSWER = "**A setting is wrong.**\n\n**Fix:** Correct the setting. Then restart 
 @pytest.mark.system
 @pytest.mark.parametrize("is_visible", [True, False])
 def test_the_whole_fix_is_shown_while_the_alert_fires_if_the_channel_may_see_it(
-    tmp_path: Path, indexed: Path, is_visible: bool
+    tmp_path: Path, cache: Path, is_visible: bool
 ) -> None:
     def create_model() -> ScriptedModel:
         return ScriptedModel(script=lambda _, tools: Says(ANSWER if tools else "1 holds"))
@@ -32,7 +32,7 @@ def test_the_whole_fix_is_shown_while_the_alert_fires_if_the_channel_may_see_it(
     with running_slack() as slack:
         furnished(slack)
         settings = {"slack": settings_for(slack)["slack"], "alerts": {"channel": "COPS"}}
-        with opened(tmp_path, indexed, settings, model=create_model) as runtime:
+        with opened(tmp_path, cache, settings, model=create_model) as runtime:
             client = IncidentClient(runtime)
             poster = open_slack_poster(runtime)
             worker = create_incident_worker(runtime, client, poster, can_channel_see=lambda *_: is_visible)

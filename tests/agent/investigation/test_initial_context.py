@@ -16,6 +16,7 @@ from interlock.core.identity import Principal
 from interlock.core.settings import Settings
 from tests.fakes.openai_server import FakeOpenAI, Reply, Script
 from tests.fakes.small_cluster import HASH, SmallCluster, crashing, pod_name
+from tests.support.installation import copy_installation
 from tests.support.investigating import serve_investigating_model
 from tests.tools.analysis.diagnose.dump import ago
 
@@ -37,14 +38,14 @@ def recorded(tmp_path: Path) -> Path:
 
 
 @pytest.fixture
-def opened(recorded: Path, tmp_path: Path) -> Callable[[FakeOpenAI], Iterator[Runtime]]:
+def opened(recorded: Path, tmp_path: Path, cache: Path) -> Callable[[FakeOpenAI], Iterator[Runtime]]:
     def open_(fake: FakeOpenAI) -> Any:
         return open_runtime(
             Settings({"agent": {"model": "openai:test", "base_url": fake.url}}),
             principal=Principal("local:ana"),
             replay=recorded,
-            state_dir=tmp_path / "state",
-            cache_dir=tmp_path / "cache",
+            state_dir=copy_installation(tmp_path / "state"),
+            cache_dir=cache,
             environment={"OPENAI_API_KEY": "sk-test-0123456789abcdef"},
         )
 

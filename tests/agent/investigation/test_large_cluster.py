@@ -65,7 +65,8 @@ def open_on(folder, server, rules="", **settings):
     if rules:
         settings["policy"] = write_policy_bundle(folder / "policy", rules)
     server.requests.clear()
-    return open_runtime_with(folder, {"clusters": {"named": {"big": {"url": server.url}}}, **settings})
+    settings["clusters"] = {"named": {"big": {"url": server.url}}}
+    return open_runtime_with(folder, settings, cache_dir=folder.parent / "large-cluster-cache")
 
 
 def list_paths(server, plural):

@@ -14,7 +14,7 @@ from interlock.core.identity import Principal
 from interlock.core.settings import Settings
 from tests.fakes.model_providers import AWS_KEY_ID, KEY
 from tests.fakes.small_cluster import SmallCluster
-from tests.support.database.migrated import migrated
+from tests.support.installation import copy_installation
 
 ENVIRONMENT = {
     "MODEL_KEY": KEY,
@@ -40,7 +40,7 @@ def shop(tmp_path_factory: pytest.TempPathFactory) -> Path:
 
 
 @pytest.fixture
-def opened(tmp_path: Path, shop: Path) -> Iterator[Callable[..., Runtime]]:
+def opened(tmp_path: Path, shop: Path, cache: Path) -> Iterator[Callable[..., Runtime]]:
     with ExitStack() as stack:
 
         def open_(environment: dict[str, str] | None = None, middleware: Any = (), **agent: Any) -> Runtime:
@@ -49,8 +49,8 @@ def opened(tmp_path: Path, shop: Path) -> Iterator[Callable[..., Runtime]]:
                     Settings({"agent": agent}),
                     principal=Principal("local:ana"),
                     replay=shop,
-                    state_dir=migrated(tmp_path / "state"),
-                    cache_dir=shop.parent / "cache",
+                    state_dir=copy_installation(tmp_path / "state"),
+                    cache_dir=cache,
                     environment=ENVIRONMENT | (environment or {}),
                     middleware=middleware,
                 )

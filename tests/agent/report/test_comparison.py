@@ -10,22 +10,22 @@ from interlock.core.identity import local_principal
 from interlock.core.settings import Settings
 from interlock.surfaces.cli.commands.ask import ask
 from interlock.surfaces.cli.options import open_replay_folder
-from tests.support.database.migrated import migrated
+from tests.support.installation import copy_installation
 
 pytestmark = pytest.mark.system
 QUESTION = "why are all payments in wisteria declined?"
 
 
 @pytest.fixture
-def open_conversation(tmp_path, cleanup):
+def open_conversation(tmp_path, cache, cleanup):
     def open_recording(name):
         runtime = cleanup.enter_context(
             open_runtime(
                 Settings({"approvals": {"enabled": True, "solo": True}}),
                 principal=local_principal(),
                 replay=cleanup.enter_context(open_replay_folder(name)),
-                state_dir=migrated(tmp_path / "state"),
-                cache_dir=tmp_path / "cache",
+                state_dir=copy_installation(tmp_path / "state"),
+                cache_dir=cache,
                 environment={},
             )
         )

@@ -7,7 +7,7 @@ import pytest
 from evals.runner import ASKER, answered, opened
 from interlock.agent.intake.alerts.alert import parse_alert
 from interlock.agent.intake.model import Question
-from tests.support.database.migrated import migrated
+from tests.support.installation import copy_installation
 
 pytestmark = [pytest.mark.shared, pytest.mark.system]
 UNEXPLAINED = "I cannot tell what causes that."
@@ -35,20 +35,20 @@ def threads(shared_dir):
 
 
 @pytest.fixture(scope="module")
-def demo(tmp_path_factory, repo_root):
+def demo(tmp_path_factory, repo_root, cache):
     folder = tmp_path_factory.mktemp("demo")
-    migrated(folder / "state")
-    with opened(folder, repo_root / "replay" / "incidents" / "demo") as runtime:
+    copy_installation(folder / "state")
+    with opened(folder, repo_root / "replay" / "incidents" / "demo", cache=cache) as runtime:
         yield runtime
 
 
 @pytest.mark.matrix
 @pytest.mark.parametrize(("cluster", "question", "expected"), CASES)
-def test_the_answer_has_the_cause_or_the_deciding_line(threads, tmp_path, cluster, question, expected):
+def test_the_answer_has_the_cause_or_the_deciding_line(threads, tmp_path, cache, cluster, question, expected):
     if question == "pasted":
         question = (threads / "pasted" / f"{cluster}.txt").read_text()
-    migrated(tmp_path / "state")
-    with opened(tmp_path, threads / "clusters" / cluster) as runtime:
+    copy_installation(tmp_path / "state")
+    with opened(tmp_path, threads / "clusters" / cluster, cache=cache) as runtime:
         answer = answered(runtime, question)
     assert [text for text in expected if text not in answer["brief"]] == [], answer["brief"]
     assert "unverified" not in answer["brief"]

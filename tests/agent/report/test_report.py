@@ -17,7 +17,7 @@ from interlock.agent.report.pasted_output import find_main_error_line, split_pas
 from interlock.core.settings import Settings
 from tests.fakes import openai_server
 from tests.fakes.small_cluster import SmallCluster, crashing, pod_name
-from tests.support.database.migrated import migrated
+from tests.support.installation import copy_installation
 
 CRASH = "ValueError: tide table 4711 has no rows"
 JUDGEMENT_PATTERN = re.compile(r"(?i)^(yes|no)[:,.]|\b(safe|healthy|unrelated)\b|nothing is wrong")
@@ -44,10 +44,15 @@ def recording(tmp_path_factory):
 
 
 @pytest.fixture(scope="module")
-def runtime(recording):
-    migrated(recording.parent / "state")
-    with opened(recording.parent, recording) as opened_runtime:
+def runtime(recording, cache):
+    copy_installation(recording.parent / "state")
+    with opened(recording.parent, recording, cache=cache) as opened_runtime:
         yield opened_runtime
+
+
+@pytest.fixture(scope="module")
+def scheduler_answer(runtime):
+    return answered(runtime, "is scheduler ok?")
 
 
 def list_findings(answer):
@@ -78,25 +83,24 @@ def test_other_words_change_no_finding_and_get_no_judgement(runtime, name):
         assert json.dumps(answer).lower().count("no language model") == 1, question
 
 
-def test_a_providers_outage_gets_the_same_report(runtime, recording, tmp_path):
-    migrated(tmp_path / "state")
+def test_a_providers_outage_gets_the_same_report(scheduler_answer, recording, tmp_path, cache):
+    copy_installation(tmp_path / "state")
     with openai_server.serving(lambda _: openai_server.Reply(status=500)) as provider:
         settings = Settings({"agent": {"model": "openai:gpt-test", "retries": 0}})
         environment = {"OPENAI_API_KEY": "key", "OPENAI_BASE_URL": provider.url}
-        cache = recording.parent / "cache"
         with opened(tmp_path, recording, cache=cache, settings=settings, environment=environment) as degraded:
             answer = answered(degraded, "is scheduler ok?")
     assert provider.requests
-    assert list_findings(answer) == list_findings(answered(runtime, "is scheduler ok?"))
+    assert list_findings(answer) == list_findings(scheduler_answer)
     assert (
         answer["notices"][-1]
         == "No language model read your question: this is a fixed report on namespace airflow."
     )
 
 
-def test_a_problem_in_another_namespace_changes_no_report(runtime, brief):
+def test_a_problem_in_another_namespace_changes_no_report(scheduler_answer, brief):
     cluster = build_harbour().workload("crane", "quay", 1, **crashing())
-    assert brief(cluster, "is scheduler ok?") == answered(runtime, "is scheduler ok?")["brief"]
+    assert brief(cluster, "is scheduler ok?") == scheduler_answer["brief"]
 
 
 def test_a_name_that_is_a_common_word_hides_no_outage(brief):
@@ -107,23 +111,23 @@ def test_a_name_that_is_a_common_word_hides_no_outage(brief):
     assert "tide-import (airflow)" in text
 
 
-def test_a_report_without_a_fault_says_which_names_it_matched(tmp_path, recording):
+def test_a_report_without_a_fault_says_which_names_it_matched(tmp_path, cache):
     cluster = SmallCluster().node("node-a").workload("till", "quay")
-    with opened(tmp_path, cluster.write(tmp_path / "cluster"), cache=recording.parent / "cache") as runtime:
+    with opened(tmp_path, cluster.write(tmp_path / "cluster"), cache=cache) as runtime:
         answer = answered(runtime, "are till and scales ok?")
     assert find_part(answer, "")["sentences"] == ["I matched only the name till."]
 
 
 @pytest.mark.parametrize("question", ["how is till?", "how is quay?", "what is broken?"])
 @pytest.mark.parametrize("further_namespaces", [1, 9])
-def test_pods_that_a_recording_lacks_are_named_as_not_read(tmp_path, recording, question, further_namespaces):
+def test_pods_that_a_recording_lacks_are_named_as_not_read(tmp_path, cache, question, further_namespaces):
     cluster = SmallCluster().node("node-a").workload("till", "quay")
     cluster.add("Service", "services", "till", "quay", {"spec": {"selector": {"app": "till"}}})
     for number in range(further_namespaces):
         cluster.workload("crane", f"dock-{number}")
     folder = cluster.write(tmp_path / "cluster")
     next(folder.rglob("quay/pods.json")).unlink()
-    with opened(tmp_path, folder, cache=recording.parent / "cache") as runtime:
+    with opened(tmp_path, folder, cache=cache) as runtime:
         answer = answered(runtime, question)
     assert "endpoint" not in answer["brief"]
     assert "Not looked at: pods in namespace quay" in answer["brief"]
@@ -136,8 +140,8 @@ def test_a_misspelled_name_gets_no_all_clear_of_its_own(brief):
     )
 
 
-def test_a_workload_without_a_fault_gets_its_neighbours_problem_and_its_own_row(runtime):
-    answer = answered(runtime, "is scheduler ok?")
+def test_a_workload_without_a_fault_gets_its_neighbours_problem_and_its_own_row(scheduler_answer):
+    answer = scheduler_answer
     assert answer["brief"].startswith("tide-import (airflow)")
     assert find_part(answer, "Workloads")["rows"][0][:4] == [
         "deployment/scheduler",
@@ -148,9 +152,9 @@ def test_a_workload_without_a_fault_gets_its_neighbours_problem_and_its_own_row(
     assert "interlock manual connect/models" in answer["notices"][0]
 
 
-def test_a_rollout_without_a_predecessor_is_a_change(tmp_path, recording):
+def test_a_rollout_without_a_predecessor_is_a_change(tmp_path, cache):
     cluster = SmallCluster().node("node-a").workload("till", "quay", age=30)
-    with opened(tmp_path, cluster.write(tmp_path / "cluster"), cache=recording.parent / "cache") as runtime:
+    with opened(tmp_path, cluster.write(tmp_path / "cluster"), cache=cache) as runtime:
         changes = find_part(answered(runtime, "how is till?"), "Newest changes of till in the last 7 days")
     assert "(30 minutes ago)" in changes["sentences"][0]
 

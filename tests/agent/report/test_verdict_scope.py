@@ -9,7 +9,7 @@ from interlock.agent.intake.model import Question
 from tests.fakes.small_cluster import SmallCluster, crashing, pod_name
 
 
-def test_a_look_around_does_not_change_the_verdict(tmp_path: Path) -> None:
+def test_a_look_around_does_not_change_the_verdict(tmp_path: Path, cache: Path) -> None:
     cluster = SmallCluster()
     cluster.node("node-a")
     for name in ("harbour", "yard"):
@@ -20,7 +20,7 @@ def test_a_look_around_does_not_change_the_verdict(tmp_path: Path) -> None:
         failing = ((50 - 4 * place, '"GET /api/berths HTTP/1.1" 500 21') for place in range(12))
         cluster.log("harbour", pod_name("berths", number), *failing)
     folder = cluster.write(tmp_path / "cluster")
-    with opened(tmp_path, folder, cache=tmp_path / "cache") as runtime:
+    with opened(tmp_path, folder, cache=cache) as runtime:
         answer = answered(runtime, Question("what is wrong in namespace harbour?", ASKER))
     assert answer["brief"].startswith("berths (harbour) answers GET /api/berths with 500")
     assert "harbour/berths" in answer["verdict"]["summary"]

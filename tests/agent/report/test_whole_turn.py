@@ -1,4 +1,4 @@
-"""Questions from end to end without a language model, over a recorded cluster served on loopback."""
+"""Questions from end to end without a language model, over a recorded cluster."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ from interlock.core.identity import Principal
 from interlock.core.messaging.events import ToolFinished, ToolStarted
 from interlock.core.settings import Settings
 from tests.fakes.small_cluster import SmallCluster, ago
-from tests.support.database.migrated import migrated
+from tests.support.installation import copy_installation
 
 pytestmark = pytest.mark.system
 
@@ -60,15 +60,6 @@ def test_triage_takes_the_alert_of_the_replay_and_every_citation_opens(
     assert all(item["locators"] and item["text"] for item in shown.values())
 
 
-def test_tool_events_come_in_pairs_and_name_their_evidence(opened: Open) -> None:
-    events = list(opened().ask("list the pods in shop"))
-    started = [event.call for event in events if isinstance(event, ToolStarted)]
-    finished = {event.call: event for event in events if isinstance(event, ToolFinished)}
-    assert started
-    assert set(started) == set(finished)
-    assert any(event.evidence for event in finished.values())
-
-
 @pytest.mark.parametrize(
     ("question", "held"),
     [
@@ -108,14 +99,6 @@ def test_there_has_to_be_something_to_continue(opened: Open) -> None:
         opened().ask("and what changed?", continued=True)
 
 
-def test_a_conversation_belongs_to_who_had_it(opened: Open, answered: Follow) -> None:
-    runtime = opened()
-    answered(runtime.ask("list the nodes"))
-    other = Question("and what changed?", Principal(id="local:eve"))
-    with pytest.raises(BadInput, match="no conversation"):
-        runtime.ask(other, continued=True)
-
-
 @pytest.mark.parametrize("text", ["", "   ", "\n"])
 def test_an_empty_question_is_bad_input(text: str, opened: Open) -> None:
     with pytest.raises(BadInput, match="empty"):
@@ -133,9 +116,15 @@ def test_a_state_that_cannot_be_written_costs_the_record_not_the_answer(
     assert [health.state for health in runtime.doctor() if health.name == "store"] == ["fail"]
 
 
-def test_every_question_and_model_call_is_on_record(opened: Open, answered: Follow) -> None:
+def test_a_question_has_paired_tool_events_is_on_record_and_belongs_to_its_asker(opened: Open) -> None:
     runtime = opened()
-    answered(runtime.ask("list the pods in shop"))
+    events = list(runtime.ask("list the pods in shop"))
+    started = [event.call for event in events if isinstance(event, ToolStarted)]
+    finished = {event.call: event for event in events if isinstance(event, ToolFinished)}
+    assert started
+    assert set(started) == set(finished)
+    assert any(event.evidence for event in finished.values())
+
     kinds = [record.kind for record in runtime.audit.tail(100)]
     assert "model.call" in kinds
     assert kinds[-1] == "question.answered"
@@ -145,13 +134,16 @@ def test_every_question_and_model_call_is_on_record(opened: Open, answered: Foll
     assert {call["provider"] for call in calls} == {"built-in"}
     assert all(len(str(call["sha256_out"])) == 64 for call in calls)
 
+    with pytest.raises(BadInput, match="no conversation"):
+        runtime.ask(Question("and what changed?", Principal(id="local:eve")), continued=True)
+
 
 @pytest.mark.parametrize(
     "question", ["what changed in books?", "what changed in namespace books in the last hour?"]
 )
 @pytest.mark.parametrize("has_unknown_rollback", [True, False])
 def test_no_change_is_reported_together_with_what_was_not_read(
-    tmp_path, answered, question, has_unknown_rollback
+    tmp_path, cache, answered, question, has_unknown_rollback
 ):
     cluster = SmallCluster()
     cluster.add("Namespace", "namespaces", "books", "", {})
@@ -174,8 +166,8 @@ def test_no_change_is_reported_together_with_what_was_not_read(
         Settings({}),
         principal=Principal(id="local:ana"),
         replay=cluster.write(tmp_path / "books"),
-        state_dir=migrated(tmp_path / "state"),
-        cache_dir=tmp_path / "cache",
+        state_dir=copy_installation(tmp_path / "state"),
+        cache_dir=cache,
         environment={},
     ) as runtime:
         answer = answered(runtime.ask(question))

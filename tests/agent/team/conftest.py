@@ -18,7 +18,7 @@ from interlock.agent.runtime import Runtime, open_runtime
 from interlock.core.identity import Principal
 from interlock.core.settings import Settings
 from tests.fakes.small_cluster import SmallCluster, crashing
-from tests.support.database.migrated import migrated
+from tests.support.installation import copy_installation
 from tests.support.investigating import investigate_first
 
 PEOPLE_READ = """
@@ -57,7 +57,7 @@ class Product:
 
 @pytest.fixture(scope="session")
 def two_namespaces(tmp_path_factory: pytest.TempPathFactory) -> Path:
-    cluster = SmallCluster().workload("cart", "shop", **crashing()).workload("ledger", "vault")
+    cluster = SmallCluster().workload("cart", "shop", 1, **crashing()).workload("ledger", "vault", 1)
     for name in ("shop", "vault"):
         cluster.add("Namespace", "namespaces", name, "", {})
     return cluster.node("node-a").write(tmp_path_factory.mktemp("team") / "cluster")
@@ -82,7 +82,7 @@ def product(tmp_path: Path, two_namespaces: Path) -> Iterator[Callable[..., Prod
                     Settings({"knowledge": {"use_shipped_runbooks": False}, **sections}),
                     principal=Principal("local:ana"),
                     replay=two_namespaces,
-                    state_dir=migrated(tmp_path / "state"),
+                    state_dir=copy_installation(tmp_path / "state"),
                     cache_dir=tmp_path / "cache",
                     environment={},
                     model=(lambda: ScriptedModel(script=investigate_first(made.script))) if model else None,

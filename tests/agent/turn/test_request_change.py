@@ -28,6 +28,7 @@ from interlock.core.messaging.events import Event, ProposalEvent
 from interlock.core.settings import Settings
 from tests.fakes.changing import ARGS, bundle, sections
 from tests.fakes.changing_kube import ChangingKube, changing_kube
+from tests.support.installation import copy_installation
 
 pytestmark = pytest.mark.system
 
@@ -51,7 +52,7 @@ def kube() -> Iterator[ChangingKube]:
 
 
 @pytest.fixture
-def opened(kube: ChangingKube, tmp_path: Path) -> Any:
+def opened(kube: ChangingKube, tmp_path: Path, cache: Path) -> Any:
     @contextmanager
     def open_(script: Script | None, code: Path | None = None, **approvals: Any) -> Iterator[Runtime]:
         made = sections(kube.url, bundle(tmp_path / "policy"), **approvals)
@@ -59,8 +60,8 @@ def opened(kube: ChangingKube, tmp_path: Path) -> Any:
         with open_runtime(
             Settings({**made, **knowledge}),
             principal=Principal("local:ana"),
-            state_dir=tmp_path / "state",
-            cache_dir=tmp_path / "cache",
+            state_dir=copy_installation(tmp_path / "state"),
+            cache_dir=cache,
             environment={},
             model=(lambda: ScriptedModel(script=script)) if script else None,
         ) as runtime:

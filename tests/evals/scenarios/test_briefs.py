@@ -2,12 +2,16 @@
 
 from __future__ import annotations
 
-import json
+from contextlib import closing
 from pathlib import Path
 
 import pytest
 from click.testing import CliRunner
 
+from interlock.agent.answers.turns import Conversations
+from interlock.core.clock import SystemClock
+from interlock.core.identity import local_principal
+from interlock.core.store import open_default_sqlite_store
 from interlock.surfaces.cli.main import cli
 
 pytestmark = pytest.mark.system
@@ -28,11 +32,12 @@ def seen(folder: Path, tmp_path: Path) -> tuple[str, list[str]]:
     """The brief and the lines of a triage, or of a plain question where no alert was recorded."""
     words = ["triage"] if (folder / "alert.json").exists() else ["ask", "what is wrong?"]
     environment = {"XDG_STATE_HOME": str(tmp_path), "NO_COLOR": "1"}
-    run = CliRunner()
-    told = run.invoke(cli, [*words, "--replay", str(folder)], env=environment)
-    answer = run.invoke(cli, [*words, "--replay", str(folder), "--json"], env=environment)
-    assert told.exit_code == answer.exit_code == 0, told.output + answer.output
-    return json.loads(answer.stdout)["brief"], [line for line in told.stdout.splitlines() if line.strip()]
+    told = CliRunner().invoke(cli, [*words, "--replay", str(folder)], env=environment)
+    assert told.exit_code == 0, told.output
+    (database_file,) = tmp_path.rglob("interlock.db")
+    with closing(open_default_sqlite_store(database_file.parent)) as store:
+        (turn,) = Conversations(store, SystemClock()).list_latest_conversation_turns(local_principal())
+    return turn.answer.brief, [line for line in told.stdout.splitlines() if line.strip()]
 
 
 def check(folder: Path, tmp_path: Path) -> None:

@@ -16,6 +16,7 @@ import yaml
 from interlock.agent.answers.events import AnswerEvent
 from interlock.agent.intake.alerts.alert import parse_alert_document
 from interlock.agent.intake.model import Question
+from interlock.agent.report.cluster_choice import choose_report_cluster
 from interlock.agent.runtime import Runtime, open_runtime
 from interlock.core.errors import BadInput, UnknownName, Unreachable
 from interlock.core.identity import Principal
@@ -23,6 +24,7 @@ from interlock.core.messaging.events import Event
 from interlock.core.settings import Settings
 from interlock.replay.manifest import Replay
 from interlock.replay.server import create_replay_server
+from tests.support.installation import copy_installation
 
 ANA = Principal("local:ana")
 Json = dict[str, Any]
@@ -102,7 +104,7 @@ def context(folder: Path, url: str) -> Path:
 
 
 @pytest.fixture
-def fleet(tmp_path: Path) -> Iterator[Fleet]:
+def fleet(tmp_path: Path, cache: Path) -> Iterator[Fleet]:
     with ExitStack() as stack:
         eu = stack.enter_context(create_replay_server(record(tmp_path / "eu", "eu", 2))).url
         us = stack.enter_context(create_replay_server(record(tmp_path / "us", "us", 3))).url
@@ -114,24 +116,35 @@ def fleet(tmp_path: Path) -> Iterator[Fleet]:
         settings = Settings({"clusters": {"named": named, "default": "prod-eu"}})
         runtime = stack.enter_context(
             open_runtime(
-                settings, principal=ANA, state_dir=tmp_path / "s", cache_dir=tmp_path / "c", environment={}
+                settings,
+                principal=ANA,
+                state_dir=copy_installation(tmp_path / "s"),
+                cache_dir=cache,
+                environment={},
             )
         )
         yield Fleet(runtime)
 
 
 @pytest.mark.parametrize(
-    ("text", "count"),
+    ("text", "cluster"),
     [
-        ("in prod-us how many pods are there?", 3),
-        ("how many pods are there in prod-us?", 3),
-        ("how many pods are in the prod-us cluster?", 3),
-        ("prod-us: how many pods are there?", 3),
-        ("how many pods are there in namespace shop on cluster prod-us?", 3),
-        ("how many pods are there in cluster `prod-eu`?", 2),
-        ("is prod-us ok?", 3),
-        ("how many pods are there?", 2),
+        ("in prod-us how many pods are there?", "prod-us"),
+        ("how many pods are there in prod-us?", "prod-us"),
+        ("how many pods are in the prod-us cluster?", "prod-us"),
+        ("prod-us: how many pods are there?", "prod-us"),
+        ("how many pods are there in cluster `prod-eu`?", "prod-eu"),
+        ("is prod-us ok?", "prod-us"),
     ],
+)
+def test_a_cluster_can_be_named_in_many_ways(fleet: Fleet, text: str, cluster: str) -> None:
+    target = choose_report_cluster(fleet.runtime.clusters, Question(text, ANA), ())
+    assert (target.cluster, target.is_explicit) == (cluster, True)
+
+
+@pytest.mark.parametrize(
+    ("text", "count"),
+    [("how many pods are there in namespace shop on cluster prod-us?", 3), ("how many pods are there?", 2)],
 )
 def test_a_question_goes_to_the_cluster_it_names(fleet: Fleet, text: str, count: int) -> None:
     answer = fleet.ask(text)

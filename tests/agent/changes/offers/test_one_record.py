@@ -28,9 +28,9 @@ from interlock.surfaces.http.pages.chat.change_finding import render_change_find
 from tests.fakes.changing import ANA, BO, CY, bundle, sections
 from tests.fakes.changing_kube import changing_kube
 from tests.fakes.http_service import served
-from tests.support.database.migrated import migrated
 from tests.support.demo_runtime import WHY, ask, opened, settings_in
 from tests.support.follow_ups import FollowUpClock, list_stages
+from tests.support.installation import copy_installation
 from tests.support.measured_fixes import STEP, SYMPTOM, Shop
 
 pytestmark = pytest.mark.system
@@ -114,7 +114,7 @@ class TeamThread:
 def open_team_thread(home, cache):
     shop = PromptKeepingShop()
     with changing_kube() as kube, served(shop.answer_query) as url, ExitStack() as stack:
-        state_dir = migrated(home / "state")
+        state_dir = copy_installation(home / "state")
         policy = bundle(home, extra=STRANGER_READS_NO_CHANGES_OR_METRICS)
 
         def open_replica(split):
@@ -200,11 +200,6 @@ def test_a_corrected_value_keeps_the_symptom_and_replaces_only_its_own_field(thr
     assert not thread.read_probe(unrelated_id)
 
 
-def test_a_symptom_that_has_ended_is_not_given_to_a_later_change(thread):
-    thread.follow_change(thread.press_button(thread.offer_fix(STEP)), backlog=3)
-    assert not thread.read_probe(thread.request_by_name(build_step("later")))
-
-
 def test_a_colleague_neither_withdraws_nor_replaces_a_request(thread):
     change_id = thread.request_by_name(build_step("192"))
     assert "only a requester" in thread.withdraw_in_words(change_id, BO)
@@ -229,19 +224,14 @@ def test_a_withdrawn_change_does_not_run_before_the_worker_has_closed_it(thread)
     assert thread.kube.real_writes == []
 
 
-def test_a_change_that_was_made_is_not_reported_as_withdrawn(thread):
-    change_id = thread.request_by_name(STEP)
-    thread.approve_change(change_id)
-    thread.gate.worker.run_single_pass()
-    assert "is SUCCEEDED: it cannot be revoked" in thread.withdraw_in_words(change_id)
-
-
-def test_every_later_turn_sees_the_approver_and_the_verdict(thread):
+def test_a_finished_fix_is_seen_by_later_turns_cannot_be_withdrawn_and_lends_no_symptom(thread):
     change = thread.follow_change(thread.press_button(thread.offer_fix(STEP)), backlog=3)
     for person in (ANA, BO):
         thread.send_message(person, READ_CALL)
         assert f"{change.id} is SUCCEEDED" in thread.shop.prompt
         assert f"{CY}: approve" in thread.shop.prompt
+    assert "is SUCCEEDED: it cannot be revoked" in thread.withdraw_in_words(change.id)
+    assert not thread.read_probe(thread.request_by_name(build_step("later")))
 
 
 @pytest.mark.parametrize("is_split", [False, True])

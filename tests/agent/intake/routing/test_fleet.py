@@ -114,7 +114,7 @@ def open_fleet(folder, named_clusters, names=(), rules="", **options):
     }
     if rules:
         settings["policy"] = write_policy_bundle(folder / "policy", rules)
-    return open_runtime_with(folder, settings, **options)
+    return open_runtime_with(folder, settings, cache_dir=folder.parent / "fleet-cache", **options)
 
 
 @pytest.fixture(scope="module")
@@ -164,15 +164,25 @@ def test_a_workload_is_diagnosed_where_it_fails(runtime):
     assert_verified(answer)
 
 
-@pytest.mark.parametrize("place", ["in prod", "in production", "in virginia", "in the america region"])
-def test_an_environment_an_alias_or_a_label_narrows_the_search(runtime, place):
-    answer = ask(runtime, f"why is checkout failing {place}?")
+def test_an_environment_narrows_the_search(runtime):
+    answer = ask(runtime, "why is checkout failing in prod?")
     assert answer["brief"].startswith("In cluster prod-us, checkout (storefront) is killed for memory")
     assert "edge" not in answer["brief"]
 
 
-def test_an_alias_names_its_cluster_anywhere_in_a_question(runtime):
-    assert ask(runtime, "is virginia ok?")["brief"].startswith("In cluster prod-us, ")
+@pytest.mark.parametrize(
+    ("text", "clusters"),
+    [
+        ("why is checkout failing in prod?", {"prod-eu", "prod-us", "prod-ap"}),
+        ("why is checkout failing in production?", {"prod-eu", "prod-us", "prod-ap"}),
+        ("why is checkout failing in virginia?", {"prod-us"}),
+        ("why is checkout failing in the america region?", {"prod-us", "ml-us"}),
+        ("is virginia ok?", {"prod-us"}),
+    ],
+)
+def test_an_environment_an_alias_or_a_label_names_its_clusters(runtime, text, clusters):
+    target = choose_report_cluster(runtime.clusters, Question(text, ANA), ())
+    assert {target.cluster, *target.candidates} == clusters
 
 
 def test_where_a_workload_runs_is_a_table_of_versions(runtime):
@@ -266,9 +276,15 @@ def test_a_typed_fix_stays_in_the_threads_cluster(tmp_path, named_clusters):
         "at prod-eu/prod-us",
     ],
 )
-def test_a_report_names_the_second_cluster_of_its_question_as_not_read(tmp_path, named_clusters, place):
+def test_a_second_cluster_of_the_question_comes_after_the_first(tmp_path, named_clusters, place):
+    with open_fleet(tmp_path, named_clusters, ("prod-us", "prod-eu", "tools")) as runtime:
+        target = choose_report_cluster(runtime.clusters, Question(f"is anything down {place}?", ANA), ())
+    assert (target.cluster, target.candidates) == ("prod-eu", ("prod-eu", "prod-us"))
+
+
+def test_a_report_names_the_second_cluster_of_its_question_as_not_read(tmp_path, named_clusters):
     with open_fleet(tmp_path, named_clusters, ("prod-us", "prod-eu")) as runtime:
-        brief = ask(runtime, f"is anything down {place}?")["brief"]
+        brief = ask(runtime, "is anything down in prod-eu or prod-us?")["brief"]
     assert brief.startswith("In cluster prod-eu, ")
     assert brief.endswith("Not read: cluster prod-us.")
 

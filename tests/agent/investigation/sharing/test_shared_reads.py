@@ -9,6 +9,7 @@ from dataclasses import replace
 from datetime import UTC, datetime, timedelta
 from itertools import permutations
 from pathlib import Path
+from tempfile import mkdtemp
 from types import SimpleNamespace
 
 import pytest
@@ -19,6 +20,7 @@ from interlock.agent.intake.alerts.alert import Alert
 from interlock.agent.intake.model import Question
 from interlock.agent.investigation.sharing.freshness import Freshness
 from interlock.agent.investigation.sharing.rights import describe_read_rights
+from interlock.agent.runtime import open_runtime
 from interlock.core.clusters.reader import Listing
 from interlock.core.errors import Forbidden
 from interlock.core.gc_pause import pause_garbage_collection
@@ -30,11 +32,12 @@ from interlock.core.policy import LocalReadPolicy
 from interlock.core.settings import Settings
 from interlock.core.slots import WorkSlots
 from interlock.tools.analysis.diagnose.log_lines import WorkloadLogLine
-from tests.core.history.recording import ShiftedClock, open_product, put_config_map, record
+from tests.core.history.recording import ShiftedClock, put_config_map, record
 from tests.fakes.changing import bundle
 from tests.fakes.small_cluster import SmallCluster, crashing, pod_name
 from tests.fakes.watched_kube import WatchedKube
 from tests.support.company import open_company
+from tests.support.installation import copy_installation
 from tests.surfaces.slack.scripted_threads import build_note_request, execute_change, press_newest_offer
 
 DEMO = Path(__file__).parents[4] / "replay/incidents/demo"
@@ -57,6 +60,24 @@ RESTRICTIONS = (
 DISPLAY_ID = re.compile(r"\bE\d+\b")
 ALERT_WORD = "Zanzibar"
 EVIDENCE_ID = re.compile(r"ev_[0-9a-f]{16}")
+
+
+@pytest.fixture
+def open_product(tmp_path, cache):
+    """Each runtime has a database of its own."""
+
+    def open_on_cluster(api=None, *, replay=None, clusters=None, **sections):
+        named = {"prod": {"url": api.url}} if api else {}
+        return open_runtime(
+            Settings({"clusters": {"named": named, **(clusters or {})}, **sections}),
+            principal=ANA,
+            replay=replay,
+            state_dir=copy_installation(Path(mkdtemp(dir=tmp_path))),
+            cache_dir=cache,
+            environment={},
+        )
+
+    return open_on_cluster
 
 
 class Service:
@@ -123,7 +144,7 @@ class Service:
 
 @pytest.mark.matrix(keep=1)
 @pytest.mark.parametrize("seed", range(6))
-def test_sharing_changes_nobodys_result(tmp_path, seed):
+def test_sharing_changes_nobodys_result(tmp_path, open_product, seed):
     generator = random.Random(seed)
     restrictions = generator.sample(RESTRICTIONS, len(RESTRICTED_PEOPLE))
     rules = [
@@ -134,10 +155,9 @@ def test_sharing_changes_nobodys_result(tmp_path, seed):
     people = [ANA, CY, *(person for group in RESTRICTED_PEOPLE.values() for person in group)]
     generator.shuffle(people)
     subject = ("checkout-api", "")[seed % 2]
-    with open_product(None, tmp_path, replay=DEMO, policy=policy) as runtime:
+    with open_product(replay=DEMO, policy=policy) as runtime:
         lone_views = [Service(runtime).describe_results(person, subject)[0] for person in people]
-    (tmp_path / "state").rename(tmp_path / "lone-state")
-    with open_product(None, tmp_path, replay=DEMO, policy=policy) as runtime:
+    with open_product(replay=DEMO, policy=policy) as runtime:
         service = Service(runtime)
         with ThreadPoolExecutor(2) as pool:
             outcomes = list(pool.map(service.describe_results, people, [subject] * len(people)))
@@ -185,16 +205,15 @@ SRE, TELLER = Principal("person:sam", groups=("sre",)), Principal("person:tia", 
 @pytest.mark.matrix(keep=1)
 @pytest.mark.parametrize("audience", ["", "sre", "tellers"])
 @pytest.mark.parametrize("seed", range(2))
-def test_a_triage_changes_nobodys_result_and_serves_equal_rights(tmp_path, two_troubles, seed, audience):
+def test_a_triage_changes_nobodys_result_and_serves_equal_rights(open_product, two_troubles, seed, audience):
     settings = {
         "policy": {"access": ACCESS},
         "alerts": {"audiences": {"C1": {"group": audience}} if audience else {}},
     }
     people = random.Random(seed).sample([SRE, TELLER], 2)
-    with open_product(None, tmp_path, replay=two_troubles, **settings) as runtime:
+    with open_product(replay=two_troubles, **settings) as runtime:
         lone_views = [Service(runtime).describe_results(person, "ledger")[0] for person in people]
-    (tmp_path / "state").rename(tmp_path / "lone-state")
-    with open_product(None, tmp_path, replay=two_troubles, **settings) as runtime:
+    with open_product(replay=two_troubles, **settings) as runtime:
         service = Service(runtime)
         assert service.triage("core", "ledger", "C1") == [{"namespace": "core"}]
         for person, lone_view in zip(people, lone_views, strict=True):
@@ -209,15 +228,15 @@ def test_a_triage_changes_nobodys_result_and_serves_equal_rights(tmp_path, two_t
     [("catalog", "search-web"), ("cache", "redis"), ("core", "gone"), ("nowhere", "web")],
 )
 def test_a_triage_diagnoses_its_alert_if_the_namespace_shows_another_trouble(
-    tmp_path, two_troubles, namespace, workload
+    open_product, two_troubles, namespace, workload
 ):
-    with open_product(None, tmp_path, replay=two_troubles) as runtime:
+    with open_product(replay=two_troubles) as runtime:
         (arguments,) = Service(runtime).triage(namespace, workload)
     assert list(arguments) == ["alert"]
 
 
-def test_a_triage_takes_nothing_from_people(tmp_path, two_troubles):
-    with open_product(None, tmp_path, replay=two_troubles) as runtime:
+def test_a_triage_takes_nothing_from_people(open_product, two_troubles):
+    with open_product(replay=two_troubles) as runtime:
         service = Service(runtime)
         service.ask(ANA, "ledger")
         service.triage("core", "ledger")
@@ -235,12 +254,12 @@ def test_the_age_of_a_read_counts_from_the_arrival(age_at_arrival, is_accepted, 
 
 
 @pytest.fixture
-def watched_shop(tmp_path):
+def watched_shop(open_product):
     with WatchedKube() as api:
         put_config_map(api, {"POOL": "2"})
         api.put("Deployment", "shop", "web", spec={"replicas": 0})
         with (
-            open_product(api, tmp_path, clusters={"cache": True}) as runtime,
+            open_product(api, clusters={"cache": True}) as runtime,
             record(api, runtime.store) as recording,
         ):
             runtime.clusters.histories.cache_watchers.setdefault("prod", {}).update(recording.watchers)
@@ -262,14 +281,13 @@ def test_a_colleague_gets_the_time_and_their_own_evidence_but_no_old_good_news(w
     assert [service.list_shared_tools(person, "web") for person in (CY, ANA)] == [set(), set()]
 
 
-@pytest.mark.parametrize("has_change", [False, True])
-def test_a_change_anywhere_ends_the_sharing_of_the_whole_cluster(watched_shop, has_change):
+def test_a_change_anywhere_ends_the_sharing_of_the_whole_cluster(watched_shop):
     service, api, recording = watched_shop
     service.ask(Principal("person:dee"), "")
-    if has_change:
-        api.put("Deployment", "other", "new", spec={"replicas": 1})
-        recording.step()
-    assert ("recent_changes" in service.list_shared_tools(CY, "")) != has_change
+    assert "recent_changes" in service.list_shared_tools(CY, "")
+    api.put("Deployment", "other", "new", spec={"replicas": 1})
+    recording.step()
+    assert "recent_changes" not in service.list_shared_tools(Principal("person:eli"), "")
 
 
 @pytest.mark.parametrize("is_follow_up", [False, True])
@@ -311,12 +329,12 @@ def test_nothing_is_shared_after_a_minute(watched_shop):
     assert service.list_shared_tools(CY, "web") == set()
 
 
-@pytest.mark.parametrize("namespace", ["shop", "other"])
-def test_an_edit_by_hand_ends_the_sharing_of_its_namespace(watched_shop, namespace):
+def test_an_edit_by_hand_ends_the_sharing_of_its_namespace(watched_shop):
     service, api, recording = watched_shop
-    put_config_map(api, {"POOL": "20"}, namespace=namespace)
-    recording.step()
-    assert ("recent_changes" in service.list_shared_tools(CY, "web")) == (namespace == "other")
+    for namespace, person in (("other", CY), ("shop", Principal("person:dee"))):
+        put_config_map(api, {"POOL": "20"}, namespace=namespace)
+        recording.step()
+        assert ("recent_changes" in service.list_shared_tools(person, "web")) == (namespace == "other")
 
 
 def test_reads_after_an_approved_change_are_fresh(tmp_path):
@@ -341,11 +359,11 @@ def test_after_a_change_only_a_read_that_follows_it_and_the_question_is_shared(o
     assert freshness.accepts_read(times["read"], {"shop"}) == (order[-1] == "read")
 
 
-def test_an_answered_question_frees_its_reads_without_the_collector(tmp_path):
+def test_an_answered_question_frees_its_reads_without_the_collector(open_product):
     def count_reads():
         return sum(type(value) in (WorkloadLogLine, Listing) for value in gc.get_objects())
 
-    with open_product(None, tmp_path, replay=DEMO) as runtime, pause_garbage_collection():
+    with open_product(replay=DEMO) as runtime, pause_garbage_collection():
         earlier_count = count_reads()
         assert "OOMKilled" in Service(runtime).ask(ANA, "")[1]
         assert count_reads() == earlier_count
@@ -363,9 +381,9 @@ class KubeWithoutLogs(WatchedKube):
 
 
 @pytest.mark.system
-def test_a_diagnosis_that_ran_out_of_time_goes_only_to_those_who_waited(tmp_path):
+def test_a_diagnosis_that_ran_out_of_time_goes_only_to_those_who_waited(open_product):
     status = {"name": "web", "restartCount": 9, "state": {"waiting": {"reason": "CrashLoopBackOff"}}}
-    with KubeWithoutLogs() as api, open_product(api, tmp_path, agent={"context_seconds": 5}) as runtime:
+    with KubeWithoutLogs() as api, open_product(api, agent={"context_seconds": 5}) as runtime:
         api.put(
             "Pod",
             "shop",

@@ -20,7 +20,7 @@ from interlock.surfaces.answers import render_short_answer
 from interlock.surfaces.http.pages.chat.answer_text import AnswerTextRenderer
 from interlock.surfaces.http.pages.chat.prose import render_markdown_html
 from interlock.surfaces.slack.rich_text import build_markdown_blocks
-from tests.support.database.migrated import migrated
+from tests.support.installation import copy_installation
 
 pytestmark = pytest.mark.system
 LOSS_BY_COMMAND = {
@@ -58,7 +58,7 @@ class CutModel(ScriptedModel):
 
 
 @pytest.fixture
-def ask_two_clusters(tmp_path, cleanup):
+def ask_two_clusters(tmp_path, cache, cleanup):
     """Ask with production as the default. Only staging runs checkout."""
     clusters = {}
     for cluster, workload in (("staging", "checkout"), ("production", "web")):
@@ -89,8 +89,8 @@ def ask_two_clusters(tmp_path, cleanup):
         with open_runtime(
             Settings({"clusters": {"named": clusters, "default": "production"}}),
             principal=Principal("local:tester"),
-            state_dir=migrated(tmp_path / "state"),
-            cache_dir=tmp_path / "cache",
+            state_dir=copy_installation(tmp_path / "state"),
+            cache_dir=cache,
             environment={},
             knowledge=knowledge,
             model=(lambda: model) if reply else None,

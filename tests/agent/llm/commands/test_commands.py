@@ -36,25 +36,30 @@ class Model:
         return Says(self.text)
 
 
-def open_with_model(home, cache, edits=None, **options) -> Iterator:
+def open_with_model(home, cache, edits=None, *, investigates=True, **options) -> Iterator:
     model = Model()
+    script = investigate_first(model.reply) if investigates else model.reply
+    opening = CAUSE if investigates else "Note: try this."
 
     def answer(command, diagnosis="agrees"):
-        model.text = f"{CAUSE}\n\n```sh\n{command}\n```" if command else CAUSE
+        model.text = f"{opening}\n\n```sh\n{command}\n```" if command else opening
         model.diagnosis, model.repairs = diagnosis, []
         return ask(runtime, WHY).answer_json, model.repairs
 
     sections = settings_in(home)
     sections["approvals"]["edits"] = edits or {}
-    with opened(
-        home, cache, sections, model=lambda: ScriptedModel(script=investigate_first(model.reply)), **options
-    ) as runtime:
+    with opened(home, cache, sections, model=lambda: ScriptedModel(script=script), **options) as runtime:
         yield answer
 
 
 @pytest.fixture(scope="module")
 def answer_with(cache, tmp_path_factory):
     yield from open_with_model(tmp_path_factory.mktemp("commands"), cache)
+
+
+@pytest.fixture(scope="module")
+def answer_without_diagnosis(cache, tmp_path_factory):
+    yield from open_with_model(tmp_path_factory.mktemp("commands"), cache, investigates=False)
 
 
 @pytest.fixture
@@ -109,26 +114,29 @@ def test_badges_and_remedies_come_only_from_a_diagnosis_that_the_answer_agrees_w
     ],
 )
 def test_a_command_that_cannot_work_goes_back_to_the_model_and_then_gets_a_warning(
-    answer_with, command, warning
+    answer_without_diagnosis, command, warning
 ):
-    answer, (repair,) = answer_with(command)
+    answer, (repair,) = answer_without_diagnosis(command)
     assert warning in repair and warning in answer["answer"].partition("Warning: this command will fail")[2]
     assert f"```sh\n{command}\n```" in answer["answer"]
 
 
 @pytest.mark.system
-def test_flags_are_compared_with_the_help_of_kubectl(answer_with):
+def test_flags_are_compared_with_the_help_of_kubectl(answer_without_diagnosis):
     assert shutil.which("kubectl"), "install kubectl"
     assert (
         "has no flag --replica (did you mean --replicas?)"
-        in answer_with(f"kubectl scale {STORE} --replica=2")[0]["answer"]
+        in answer_without_diagnosis(f"kubectl scale {STORE} --replica=2")[0]["answer"]
     )
 
 
 @pytest.mark.system
-def test_a_warning_says_that_terraform_undoes_a_change_and_a_read_gets_none(answer_with):
-    assert ".tf:" in answer_with(f"kubectl rollout undo {STORE}")[0]["answer"].partition("Warning: ")[2]
-    assert "Warning" not in answer_with(f"kubectl rollout status {STORE}")[0]["answer"]
+def test_a_warning_says_that_terraform_undoes_a_change_and_a_read_gets_none(answer_without_diagnosis):
+    assert (
+        ".tf:"
+        in answer_without_diagnosis(f"kubectl rollout undo {STORE}")[0]["answer"].partition("Warning: ")[2]
+    )
+    assert "Warning" not in answer_without_diagnosis(f"kubectl rollout status {STORE}")[0]["answer"]
 
 
 @pytest.mark.system
