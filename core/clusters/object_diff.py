@@ -278,6 +278,8 @@ def _quote_path_segment(part: str) -> str:
 
 def escape_invisible_chars(line: str) -> str:
     """Return the line with its invisible characters, such as U+202E, written as JSON escapes."""
+    if not count_invisible_chars(line):
+        return line
     return "".join(
         json.dumps(character)[1:-1] if count_invisible_chars(character) else character for character in line
     )

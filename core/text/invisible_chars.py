@@ -46,6 +46,8 @@ def escape_control_chars(line: str) -> str:
 
 def count_invisible_chars(text: str) -> dict[str, int]:
     """Count the invisible characters in `text` by code point. Newlines and tabs are not counted."""
+    if text.isascii() and text.isprintable():
+        return {}
     counts = Counter(
         character for character in text if character not in "\n\t" and _is_invisible_char(character)
     )
