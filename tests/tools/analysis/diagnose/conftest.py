@@ -1,4 +1,4 @@
-"""Diagnoses over replays served by the real replay server."""
+"""Diagnoses over replays."""
 
 from __future__ import annotations
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import json
 from collections.abc import Callable, Iterator
-from contextlib import AbstractContextManager, ExitStack, closing, contextmanager
+from contextlib import ExitStack, closing, contextmanager
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
@@ -12,17 +12,19 @@ from typing import Any
 from interlock.agent.intake.alerts.alert import Alert, parse_alert
 from interlock.agent.report.claim_support import is_supported_by_citations
 from interlock.core.audit import AuditLog
-from interlock.core.clusters.connect import build_cluster_reader_from_url
+from interlock.core.clusters.namespace_fallback import PermittedTransport
 from interlock.core.clusters.reader import ClusterReader
 from interlock.core.clusters.snapshot import SnapshotReader
+from interlock.core.clusters.time_limits import TimeLimitedTransport
 from interlock.core.evidence.model import Evidence
 from interlock.core.identity import Principal
 from interlock.core.policy import LocalReadPolicy
 from interlock.core.redaction import Redactor
 from interlock.core.store import open_default_sqlite_store
 from interlock.core.store.evidence import EvidenceStore
+from interlock.replay.kube_api.api import ReplayState
 from interlock.replay.manifest import Replay
-from interlock.replay.server import create_replay_server
+from interlock.replay.transport import ReplayTransport
 from interlock.tools.knowledge.folders import KnowledgeSource
 from interlock.tools.knowledge.library import KnowledgeBase
 from interlock.tools.registry import ToolDependencies, ToolRunner
@@ -91,21 +93,16 @@ def as_argument(alert: Alert) -> Json:
 type Diagnose = Callable[..., DiagnosisResult]
 
 
-@contextmanager
-def replayed(replay: Replay) -> Iterator[ClusterReader]:
-    """The recorded cluster behind the real replay server."""
-    with (
-        create_replay_server(replay) as server,
-        closing(build_cluster_reader_from_url("replay", server.url)) as reader,
-    ):
-        yield reader
+def open_replay_transport(replay: Replay) -> TimeLimitedTransport:
+    """Read the recorded cluster inside this process, as the product reads a replay."""
+    return TimeLimitedTransport(
+        PermittedTransport(ReplayTransport(ReplayState.from_replay(replay))), "replay"
+    )
 
 
 @contextmanager
-def diagnosing(
-    scratch: Path, served: Callable[[Replay], AbstractContextManager[ClusterReader]] = replayed
-) -> Iterator[Diagnose]:
-    """Diagnoses a recorded incident, whose cluster `served` serves: by its alert, or by the arguments given."""
+def diagnosing(scratch: Path) -> Iterator[Diagnose]:
+    """Diagnoses a recorded incident: by its alert, or by the arguments given."""
     with ExitStack() as stack:
         store = stack.enter_context(closing(open_default_sqlite_store(migrated(scratch / "state"))))
 
@@ -114,7 +111,7 @@ def diagnosing(
             clusters = {}
             transport = None
             if replay.cluster:
-                transport = CountedReads(stack.enter_context(served(replay)).transport)
+                transport = CountedReads(stack.enter_context(closing(open_replay_transport(replay))))
                 clusters = {"replay": SnapshotReader(ClusterReader("replay", transport))}
             backends: list[object] = [JsonLinesLogs(replay.logs)] if replay.logs else []
             backends += [MonitorFile(replay.monitors)] if replay.monitors else []

@@ -11,10 +11,9 @@ from interlock.agent.runtime import open_runtime
 from interlock.approvals.state.follow_ups import SymptomToEnd
 from interlock.core.identity import Principal
 from interlock.core.settings import Settings
+from interlock.replay.kube_api.api import ReplayState, handle_api_request
 from interlock.replay.manifest import Replay
-from interlock.replay.server import create_replay_server
 from interlock.tools.analysis.diagnose.report.data import DiagnosisReport
-from tests.fakes.faulty_network import forward_request
 from tests.fakes.http_service import Reply, served
 from tests.fakes.small_cluster import SmallCluster, pod_name
 from tests.support.database.migrated import migrated
@@ -51,22 +50,28 @@ def build_log_path(workload, number=0):
     return f"/{pod_name(workload, number)}/log"
 
 
+def read_recorded_reply(recording, request):
+    accepted_types = request.headers.get("accept", "")
+    response = handle_api_request(recording, request.method, request.path, request.query, accepted_types)
+    body = response.body if response.stream is None else b"".join(response.stream)
+    return Reply(response.code, body, {"content-type": response.content_type})
+
+
 @pytest.fixture
 def serve_cluster(tmp_path):
     """Open a runtime on a served cluster. `replies` overrides paths by their end. Other logs are clean."""
     with ExitStack() as stack:
 
         def open_served_cluster(cluster, replies):
-            replay = Replay.load(cluster.write(tmp_path / "cluster"))
-            server = stack.enter_context(create_replay_server(replay))
+            recording = ReplayState.from_replay(Replay.load(cluster.write(tmp_path / "cluster")))
 
             def answer_request(request):
                 for path_end, reply in replies.items():
                     if request.path.endswith(path_end):
-                        return reply or forward_request(server.url, request)
+                        return reply or read_recorded_reply(recording, request)
                 if request.path.endswith("/log"):
                     return build_log("INFO served")
-                return forward_request(server.url, request)
+                return read_recorded_reply(recording, request)
 
             sections = {
                 "clusters": {"named": {"prod": {"url": stack.enter_context(served(answer_request))}}},

@@ -13,16 +13,15 @@ from typing import Any
 
 import pytest
 
-from interlock.core.clusters.connect import build_cluster_reader_from_url
 from interlock.core.clusters.objects import build_ref
-from interlock.core.clusters.reader import ClusterReads
+from interlock.core.clusters.reader import ClusterReader, ClusterReads
 from interlock.replay.manifest import Replay
-from interlock.replay.server import create_replay_server
 from interlock.tools.analysis.diagnose.checks.registry import load_all_checks
 from interlock.tools.analysis.diagnose.inputs.context import DiagnosisContext
 from interlock.tools.analysis.diagnose.inputs.scope import build_diagnosis_scope
 from interlock.tools.analysis.diagnose.log_lines import WorkloadLogLine
 from interlock.tools.analysis.diagnose.model import Finding
+from tests.tools.analysis.diagnose.diagnosing import open_replay_transport
 from tests.tools.analysis.diagnose.dump import NOW, Dump
 from tests.tools.analysis.diagnose.object_examples import (
     EXAMPLES,
@@ -37,12 +36,9 @@ from tests.tools.analysis.diagnose.object_examples import (
 
 @pytest.fixture(scope="module")
 def cluster(tmp_path_factory: pytest.TempPathFactory) -> Iterator[ClusterReads]:
-    """Every example behind one server."""
+    """Every example in one recording."""
     folder = every_example().write(tmp_path_factory.mktemp("examples"))
-    with (
-        create_replay_server(Replay.load(folder)) as server,
-        closing(build_cluster_reader_from_url("replay", server.url)) as reader,
-    ):
+    with closing(ClusterReader("replay", open_replay_transport(Replay.load(folder)))) as reader:
         yield reader
 
 
