@@ -61,11 +61,14 @@ def test_sql_gets_the_rows_of_reading_line_by_line(product, tmp_path, layout):
         assert rows_by_source[0] == rows_by_source[1], query
 
 
-def convert_rows(rows):
-    records = [
+def build_records(rows):
+    return [
         StoreRecord(at, json.dumps(row) if isinstance(row, dict) else row, {}, str(at), namespace="shop")
         for at, row in iter_timed_rows(rows)
     ]
+
+
+def convert_records(records):
     return [
         UnparsedLine(
             json.dumps(record.text, ensure_ascii=False).encode(),
@@ -97,44 +100,60 @@ def test_a_store_finds_and_learns_what_it_does_from_parsed_lines(seed):
         rows.insert(generator.randrange(len(rows)), row)
     guess = generator.choice(draw_secrets(0))
     queries = [LogQuery(text=text) for text in ("strasse lost", "again", guess, "user77", '"route": "Zq7')]
+    records = build_records(rows)
+    parsed_lines = [line.parse_record() for line in convert_records(records)]
+    pages = []
     for query in (*queries, LogQuery(regex=r"for \S+ again", limit=5), LogQuery(text="again", level="warn")):
-        parsed_lines = [line.parse_record() for line in convert_rows(rows)]
-        assert search_store_lines(convert_rows(rows), query) == search_store_lines(parsed_lines, query)
-    assert search_store_lines(convert_rows(rows), queries[0])[0].total == 3
+        page, cleaned_secrets = search_store_lines(convert_records(records), query)
+        assert (page, cleaned_secrets) == search_store_lines(parsed_lines, query)
+        pages.append(page)
+    assert pages[0].total == 3
 
 
 def test_a_store_leaves_most_lines_without_a_hit_unparsed():
-    lines = convert_rows(["INFO all is well"] * 5_000)
+    lines = convert_records(build_records(["INFO all is well"] * 5_000))
     search_store_lines(lines, LogQuery(text=HIT))
     assert sum(line.parsed_line is not None for line in lines) < 100
 
 
-@pytest.mark.parametrize("layout", LAYOUTS)
-def test_two_worlds_that_differ_in_their_secrets_look_the_same(product, serve, tmp_path, layout):
-    """Every copy is near its name here, so each is hidden."""
-    server = Victoria()
-    sources = {
-        "files": {"kind": "files", "paths": [str(tmp_path / "app.log")], "seconds": 300},
-        "store": {"kind": "victorialogs", "url": serve(server)},
-    }
-    runtime = product(sources, redaction=INITIAL_REDACTION_SETTINGS)
+def build_world_rows(world):
+    """Every copy is near its name here, so each is hidden. The rows fill more than two blocks of a file."""
+    secret = draw_secrets(world)[0]
+    rows = [f"INFO {HIT} order={number} " + "and so on " * 60 for number in range(4_000)]
+    for position in (3_990, 2_500, 10):
+        rows[position:position] = [f"DEBUG login password={secret}", *[{"msg": HIT, "route": secret}] * 9]
+    return rows
+
+
+def describe_searches(runtime):
     guess = draw_secrets(0)[0]
+    return [
+        describe_result(runtime.call_tool("log_search", {**WINDOW, "text": text})) for text in (HIT, guess)
+    ]
+
+
+@pytest.mark.parametrize("layout", LAYOUTS)
+def test_two_files_that_differ_in_their_secrets_look_the_same(product, tmp_path, layout):
+    source = {"kind": "files", "paths": [str(tmp_path / "app.log")], "seconds": 300}
+    runtime = product({"files": source}, redaction=INITIAL_REDACTION_SETTINGS)
 
     def describe_world(world):
-        secret = draw_secrets(world)[0]
-        rows = [f"INFO {HIT} order={number} " + "and so on " * 60 for number in range(4_000)]
-        for position in (3_990, 2_500, 10):
-            rows[position:position] = [f"DEBUG login password={secret}", *[{"msg": HIT, "route": secret}] * 9]
-        (tmp_path / "app.log").write_text(format_log(rows, layout))
+        (tmp_path / "app.log").write_text(format_log(build_world_rows(world), layout))
+        results = describe_searches(runtime)
+        rows = runtime.call_tool("sql_query", {"query": SQL_QUERIES[0].format("files")}).data["rows"]
+        return [*results, re.sub(r"#\d+", "", str(rows))]
+
+    assert describe_world(0) == describe_world(1)
+
+
+def test_two_stores_that_differ_in_their_secrets_look_the_same(product, serve):
+    server = Victoria()
+    source = {"kind": "victorialogs", "url": serve(server)}
+    runtime = product({"store": source}, redaction=INITIAL_REDACTION_SETTINGS)
+
+    def describe_world(world):
         server.tenants["0:0"] = []
-        fill_victoria(server, rows)
-        results = [
-            runtime.call_tool("log_search", {**WINDOW, "source": source, "text": text})
-            for source in sources
-            for text in (HIT, guess)
-        ]
-        query = SQL_QUERIES[0].format("files")
-        rows = runtime.call_tool("sql_query", {"query": query}).data["rows"]
-        return [*map(describe_result, results), re.sub(r"#\d+", "", str(rows))]
+        fill_victoria(server, build_world_rows(world))
+        return describe_searches(runtime)
 
     assert describe_world(0) == describe_world(1)

@@ -24,35 +24,23 @@ def test_an_answer_is_evidence_with_its_place(accepted: Desk) -> None:
 
 
 @pytest.mark.system
-def test_a_server_that_is_a_program_is_asked_the_same_way(program: Callable[..., Desk]) -> None:
-    stage = program("sdk", environment={"RACK_TOKEN": "rack-token-3f9c1d7a55"})
-    stage.accept()
-    found = stage.call(host="a")
-    assert "used: 71%" in found.text
-    assert "host: a" in found.text
-
-
-@pytest.mark.system
-def test_a_program_gets_no_variable_of_ours_but_its_own(
+def test_a_program_is_asked_the_same_way_and_gets_only_its_own_credential_which_stays_hidden(
     program: Callable[..., Desk], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setenv("ANTHROPIC_API_KEY", "of-somebody-else")
     monkeypatch.setenv("KUBECONFIG", "/home/ana/.kube/config")
-    stage = program("sdk", environment={"RACK_TOKEN": "rack-token-3f9c1d7a55"})
-    stage.accept()
-    seen = stage.call(host="a").text
-    assert "RACK_TOKEN" in seen
-    assert "ANTHROPIC" not in seen
-    assert "KUBECONFIG" not in seen
+    harness = program("sdk", environment={"RACK_TOKEN": "rack-token-3f9c1d7a55"})
+    harness.accept()
+    evidence = harness.call(host="a")
+    assert "used: 71%" in evidence.text
+    assert "host: a" in evidence.text
 
+    assert "RACK_TOKEN" in evidence.text
+    assert "ANTHROPIC" not in evidence.text
+    assert "KUBECONFIG" not in evidence.text
 
-@pytest.mark.system
-def test_a_credential_of_ours_that_a_server_prints_is_hidden(program: Callable[..., Desk]) -> None:
-    stage = program("sdk", environment={"RACK_TOKEN": "rack-token-3f9c1d7a55"})
-    stage.accept()
-    found = stage.call(host="a")
-    assert "3f9c1d7a55" not in found.text
-    assert found.redactions
+    assert "3f9c1d7a55" not in evidence.text
+    assert evidence.redactions
 
 
 def test_only_the_operators_headers_reach_the_server(accepted: Desk, rack: Rack) -> None:
