@@ -2,8 +2,10 @@
 
 from __future__ import annotations
 
+import runpy
 import subprocess
 import sys
+from importlib.util import find_spec
 from pathlib import Path
 
 import pytest
@@ -87,11 +89,10 @@ def test_an_unknown_tool_is_refused_with_the_nearest() -> None:
         ("interlock.tools.docgen", "docs/reference/tools.md"),
     ],
 )
-def test_a_generated_page_is_what_the_code_says(
-    repo_root: Path, monkeypatch: pytest.MonkeyPatch, module: str, page: str
-) -> None:
+def test_a_generated_page_is_what_the_code_says(repo_root, monkeypatch, capsys, module, page):
     monkeypatch.chdir(repo_root)
-    assert python("-m", module) == (repo_root / page).read_text(), (
+    runpy.run_path(find_spec(module).origin, run_name="__main__")
+    assert capsys.readouterr().out == (repo_root / page).read_text(), (
         f"run `make docs`: {page} is behind the code"
     )
 

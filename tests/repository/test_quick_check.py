@@ -88,5 +88,6 @@ def test_commits_edits_deletions_and_new_files_are_changes(checkout):
 def test_the_check_ends_as_its_tests_do(checkout, monkeypatch, capfd, test_text, exit_code):
     (checkout / "tests/agent/test_new.py").write_text(test_text)
     monkeypatch.chdir(checkout)
-    assert main("HEAD", sys.executable, "-m", "pytest") == exit_code
+    monkeypatch.setenv("PYTEST_DISABLE_PLUGIN_AUTOLOAD", "1")
+    assert main("HEAD", sys.executable, "-m", "pytest", "-p", "xdist") == exit_code
     assert ("Left to `make test-all`: 6 other test files;" in capfd.readouterr().out) == (exit_code == 0)

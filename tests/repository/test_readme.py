@@ -13,7 +13,9 @@ from pathlib import Path
 
 import pytest
 
+from interlock.surfaces.cli.main import run_cli
 from tests.support.browser.demo_story import play_story, serve_demo
+from tests.support.command_line import CommandResult
 
 README = Path(__file__).resolve().parent.parent.parent / "README.md"
 COMMANDS = [line[2:] for line in README.read_text().splitlines() if line.startswith("$ ")]
@@ -78,9 +80,24 @@ def demo_environment(environment, tmp_path):
     return {**environment, "PATH": "/usr/bin", "INTERLOCK_STATE_DIR": str(tmp_path / "state")}
 
 
+@pytest.fixture
+def call_on_demo(demo_environment, monkeypatch, capfd):
+    """Call a command in this process, on the state that the wheel left. For commands that need no packaged file."""
+    for name in os.environ.keys() - demo_environment.keys():
+        monkeypatch.delenv(name, raising=False)
+    for name in ("INTERLOCK_STATE_DIR", "INTERLOCK_CACHE_DIR", "HOME"):
+        monkeypatch.setenv(name, demo_environment[name])
+
+    def call_command(*arguments):
+        capfd.readouterr()
+        return CommandResult(run_cli(list(arguments)), *capfd.readouterr())
+
+    return call_command
+
+
 @pytest.mark.sandbox
 def test_the_demo_runs_from_the_wheel_from_the_alert_to_the_audit_record(
-    interlock, demo_environment, repo_root, tmp_path
+    interlock, demo_environment, call_on_demo, repo_root, tmp_path
 ):
     assert "make demo" in COMMANDS
     assert "$(BIN)/interlock demo\n" in (repo_root / "Makefile").read_text()
@@ -95,22 +112,23 @@ def test_the_demo_runs_from_the_wheel_from_the_alert_to_the_audit_record(
     assert len(answer.splitlines()) < 55
 
     approve = shlex.split(next(line for line in answer.splitlines() if " approve --demo " in line))
-    refusal = subprocess.run(approve[:-2], env=demo_environment, capture_output=True, text=True, check=False)
-    assert (refusal.returncode, "own-request" in refusal.stderr) == (3, True)
+    refusal = call_on_demo(*approve[1:-2])
+    assert (refusal.code, "own-request" in refusal.err) == (3, True)
 
     outcome = run_program(approve, demo_environment, tmp_path)
     for fact in ("SUCCEEDED", "The symptom is gone", "It has stayed gone", "the cluster is a recording"):
         assert fact in outcome
-    assert run_program([interlock, "audit", "verify", "--demo"], demo_environment, tmp_path).startswith("ok")
-    records = run_program([interlock, "audit", "export", "--demo", "--names"], demo_environment, tmp_path)
-    assert "demo:approver" in records and "change.followed" in records
+    verification = call_on_demo("audit", "verify", "--demo")
+    assert (verification.code, verification.out[:2]) == (0, "ok")
+    export = call_on_demo("audit", "export", "--demo", "--names")
+    assert export.code == 0 and "demo:approver" in export.out and "change.followed" in export.out
     assert "[STOP]" in run_program([interlock, "review", "--demo"], demo_environment, tmp_path)
 
 
 @pytest.mark.sandbox
 @pytest.mark.matrix
 @pytest.mark.parametrize("width", [390, 1366])
-def test_the_demo_runs_from_the_wheel_in_a_browser(interlock, demo_environment, browser, tmp_path, width):
+def test_the_demo_runs_from_the_wheel_in_a_browser(interlock, demo_environment, browser, call_on_demo, width):
     fact_by_step = {
         "alert": "PaymentsDeclined",
         "answer": "Release acquirer 3.6.0",
@@ -132,7 +150,8 @@ def test_the_demo_runs_from_the_wheel_in_a_browser(interlock, demo_environment, 
         tab.open(f"{url}/incidents")
         assert "Firing\n\nNone" in tab.text()
     assert (fact_by_step, tab.complaints) == ({}, [])
-    assert run_program([interlock, "audit", "verify", "--demo"], demo_environment, tmp_path).startswith("ok")
+    verification = call_on_demo("audit", "verify", "--demo")
+    assert (verification.code, verification.out[:2]) == (0, "ok")
 
 
 @pytest.mark.system

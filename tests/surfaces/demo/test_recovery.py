@@ -23,7 +23,7 @@ pytestmark = pytest.mark.system
 
 @pytest.fixture(scope="module")
 def fixed_demo(tmp_path_factory):
-    """Request and approve the fix once. Return the state folder and the result of the approval."""
+    """Request the fix, deliver the alert and approve the fix, once. Return the state folder and the result of the approval."""
     home = tmp_path_factory.mktemp("fixed-demo")
     environment = {"PATH": os.environ["PATH"], "HOME": str(home), "INTERLOCK_STATE_DIR": str(home / "state")}
 
@@ -36,6 +36,8 @@ def fixed_demo(tmp_path_factory):
         return CommandResult(process.returncode, process.stdout, process.stderr)
 
     fix = request_demo_change(run_command, "rollout-undo", "acquirer", "revision=1")
+    with open_demo_runtime(environment=environment) as runtime:
+        triage_recorded_alert(runtime)
     return home / "state", decide_demo_change(run_command, "approve", fix)
 
 
@@ -51,27 +53,31 @@ def test_a_rollback_that_was_requested_by_hand_is_measured(fix_approval):
     assert "The symptom is gone: “declined requests in arcades-api”" in fix_approval.out
 
 
-def test_the_printed_undo_brings_the_incident_back(interlock, decide, fix_approval):
+def count_firing_incidents():
+    with open_demo_runtime(environment=os.environ) as runtime:
+        return len(IncidentClient(runtime).incidents.list(states=["firing"]))
+
+
+def test_the_incident_and_its_alert_return_with_another_change_and_with_the_printed_undo(
+    interlock, request_change, decide, fix_approval
+):
+    assert count_firing_incidents() == 0
+    decide("approve", request_change("scale", "acquirer", "replicas=2"))
+    assert (has_recovered(interlock), count_firing_incidents()) == (False, 1)
+    approval = decide("approve", request_change("scale", "acquirer", "replicas=1"))
+    assert "is gone" not in approval.out
+    assert (has_recovered(interlock), count_firing_incidents()) == (True, 0)
+
     undo_command = re.search(r"to undo: interlock (.*)", fix_approval.out)[1]
     undo = json.loads(interlock(*shlex.split(undo_command), "--json").out)
     approval = decide("approve", undo)
     assert approval.code == 0, approval.out
     assert "recording of the incident applies" in approval.out
-    assert not has_recovered(interlock)
+    assert (has_recovered(interlock), count_firing_incidents()) == (False, 1)
 
     interlock("ask", "--demo", QUESTION)
     (second_fix,) = [change for change in list_changes(interlock) if change["state"] == "PROPOSED"]
     assert "The symptom is gone" in decide("approve", second_fix).out
-
-
-def test_the_recovery_pauses_while_another_change_is_in_effect(
-    interlock, request_change, decide, fix_approval
-):
-    decide("approve", request_change("scale", "acquirer", "replicas=2"))
-    assert not has_recovered(interlock)
-    approval = decide("approve", request_change("scale", "acquirer", "replicas=1"))
-    assert "is gone" not in approval.out
-    assert has_recovered(interlock)
 
 
 def test_a_scale_that_completes_the_recorded_state_is_not_the_fix(interlock, request_change, decide):
@@ -102,25 +108,6 @@ def test_asked_whether_the_fix_worked_the_conversation_gives_the_measured_end(in
         "That is over"
         in json.loads(interlock("ask", "--demo", "--continue", "--json", question).out)["brief"]
     )
-
-
-def count_firing_incidents():
-    with open_demo_runtime(environment=os.environ) as runtime:
-        return len(IncidentClient(runtime).incidents.list(states=["firing"]))
-
-
-def test_the_alert_fires_whenever_the_recording_of_the_incident_applies(request_change, decide):
-    fix = request_change("rollout-undo", "acquirer", "revision=1")
-    with open_demo_runtime(environment=os.environ) as runtime:
-        triage_recorded_alert(runtime)
-    decide("approve", fix)
-    assert count_firing_incidents() == 0
-    decide("approve", request_change("scale", "acquirer", "replicas=2"))
-    assert count_firing_incidents() == 1
-    decide("approve", request_change("scale", "acquirer", "replicas=1"))
-    assert count_firing_incidents() == 0
-    decide("approve", request_change("rollout-undo", "acquirer", "revision=2"))
-    assert count_firing_incidents() == 1
 
 
 def test_an_incident_stays_visible_when_the_demo_is_opened_again(interlock):

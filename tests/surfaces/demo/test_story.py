@@ -63,19 +63,6 @@ def test_the_fix_gets_no_recovery_in_a_cluster_that_differs_from_the_recorded_on
     assert not has_recovered(interlock)
 
 
-def test_another_action_with_the_same_result_recovers_until_the_demo_starts_anew(
-    interlock, request_change, decide
-):
-    image = "image=registry.example.com/payments/services:3.4.0"
-    change = request_change("set-image", "acquirer", "container=acquirer", image)
-    assert not has_recovered(interlock)
-    assert decide("approve", change).code == 0
-    assert has_recovered(interlock)
-
-    assert interlock("show", "--reset-demo", change["id"]).code != 0
-    assert not has_recovered(interlock)
-
-
 def test_the_demo_does_not_start_anew_while_it_is_in_use(interlock):
     with DemoFolder.from_environment(os.environ).use():
         result = interlock("proposals", "--reset-demo")
@@ -135,7 +122,9 @@ def test_a_language_model_gets_the_demos_evidence(interlock, monkeypatch):
     assert "declined_issuer" in json.dumps(model.requests[0])
 
 
-def test_a_change_that_an_ide_requests_is_approved_in_the_terminal(interlock, decide, tmp_path):
+def test_an_ides_other_action_with_the_same_result_recovers_until_the_demo_starts_anew(
+    interlock, decide, tmp_path
+):
     program = find_preloaded_program()
     server = StdioServerParameters(command=program, args=["mcp", "--demo"], env=dict(os.environ))
     target = {
@@ -143,22 +132,27 @@ def test_a_change_that_an_ide_requests_is_approved_in_the_terminal(interlock, de
         "kind": "Deployment",
         "namespace": "wisteria",
         "name": "acquirer",
-        "revision": 1,
+        "container": "acquirer",
+        "image": "registry.example.com/payments/services:3.4.0",
     }
 
-    async def request_rollback():
+    async def request_earlier_image():
         with (tmp_path / "stderr").open("w") as log:
             async with Client(stdio_client(server, errlog=log), mode="legacy") as client:
                 assert client.instructions.startswith("Demo: the cluster is a recording")
                 return await client.call_tool(
-                    "request_change", {"action": "rollout-undo", "args": target, "reason": "declines"}
+                    "request_change", {"action": "set-image", "args": target, "reason": "declines"}
                 )
 
-    result = anyio.run(request_rollback)
+    result = anyio.run(request_earlier_image)
     assert not result.is_error, result.content
     (change,) = list_changes(interlock)
     assert f"interlock approve --demo {change['id']}" in str(result)
     assert "interlock show chg" not in str(result)
     assert change["requesters"][0] == "demo:requester"
+    assert not has_recovered(interlock)
     assert decide("approve", change).code == 0
     assert has_recovered(interlock)
+
+    assert interlock("show", "--reset-demo", change["id"]).code != 0
+    assert not has_recovered(interlock)
