@@ -45,56 +45,61 @@ def guarded(serve: Any) -> Iterator[str]:
             yield service.url
 
 
-def operations(url: str) -> list[Any]:
-    """Every operation that the service describes."""
-    schema = schemathesis.openapi.from_dict(httpx.get(url + SCHEMA, trust_env=False).json())
-    found = [result.ok() for result in schema.get_all_operations()]
-    assert len(found) >= 20
-    return found
+def read_schema(url: str) -> dict[str, Any]:
+    return httpx.get(url + SCHEMA, trust_env=False).json()
 
 
-def asked(url: str, operation: Any, example_count: int) -> Iterator[tuple[bool, Any]]:
-    """What the service says to requests that fit an operation, and to as many that do not, where there are such."""
-    with requests.Session() as session:
-        session.trust_env = False
-        for mode in GenerationMode:
-            for answer in _answers(url, operation, mode, session, example_count):
-                yield mode is GenerationMode.POSITIVE, answer
-
-
-def _answers(
-    url: str, operation: Any, mode: GenerationMode, session: requests.Session, example_count: int
-) -> list[Any]:
-    answers: list[Any] = []
+def draw_cases(operation: Any, mode: GenerationMode, example_count: int) -> list[Case]:
+    cases: list[Case] = []
 
     @settings(max_examples=1 if operation.path in SLOW else example_count, phases=[Phase.generate], **BUDGET)
     @given(case=operation.as_strategy(generation_mode=mode))
-    def sent(case: Case) -> None:
-        answers.append(case.call(base_url=url, session=session, timeout=60))
+    def keep_case(case: Case) -> None:
+        cases.append(case)
 
     with suppress(Unsatisfiable):
-        sent()
-    return answers
+        keep_case()
+    return cases
+
+
+@pytest.fixture(scope="module", params=EXAMPLE_COUNTS)
+def cases(request: pytest.FixtureRequest, local: str, guarded: str) -> list[tuple[bool, Case]]:
+    """Requests for every operation, each with whether it fits. Both services get the same ones."""
+    schema = read_schema(local)
+    assert schema == read_schema(guarded)
+    operations = [result.ok() for result in schemathesis.openapi.from_dict(schema).get_all_operations()]
+    assert len(operations) >= 20
+    return [
+        (mode is GenerationMode.POSITIVE, case)
+        for operation in operations
+        for mode in GenerationMode
+        for case in draw_cases(operation, mode, request.param)
+    ]
+
+
+def send_cases(url: str, cases: list[tuple[bool, Case]]) -> Iterator[tuple[bool, Any]]:
+    with requests.Session() as session:
+        session.trust_env = False
+        for fits, case in cases:
+            yield fits, case.call(base_url=url, session=session, timeout=60)
+
+
+def describe_request(answer: Any) -> str:
+    return f"{answer.request.method} {answer.request.url} {answer.request.body!r}"
 
 
 @pytest.mark.system
-@pytest.mark.parametrize("example_count", EXAMPLE_COUNTS)
-def test_no_request_of_a_signed_in_person_finds_a_fault_of_ours(local: str, example_count: int) -> None:
+def test_no_request_of_a_signed_in_person_finds_a_fault_of_ours(local, cases):
     statuses = set()
-    for operation in operations(local):
-        for _, answer in asked(local, operation, example_count):
-            where = f"{operation.method} {answer.request.url} {answer.request.body!r}"
-            assert answer.status_code < 500, f"{where}: {answer.status_code} {answer.text[:500]}"
-            statuses.add(answer.status_code)
+    for _, answer in send_cases(local, cases):
+        assert answer.status_code < 500, f"{describe_request(answer)}: {answer.text[:500]}"
+        statuses.add(answer.status_code)
     assert {200, 400, 404} <= statuses, "some fit, some do not"
 
 
 @pytest.mark.system
-@pytest.mark.parametrize("example_count", EXAMPLE_COUNTS)
-def test_without_a_sign_in_no_request_gets_an_answer(guarded: str, example_count: int) -> None:
-    for operation in operations(guarded):
-        for fits, answer in asked(guarded, operation, example_count):
-            where = f"{operation.method} {answer.request.url} {answer.request.body!r}"
-            refused = (401,) if fits else (400, 401, 404, 405, 422)
-            assert answer.status_code in refused, f"{where}: {answer.status_code} {answer.text[:500]}"
-            assert set(answer.json()) <= {"error", "hint"}, where
+def test_without_a_sign_in_no_request_gets_an_answer(guarded, cases):
+    for fits, answer in send_cases(guarded, cases):
+        refusal_codes = (401,) if fits else (400, 401, 404, 405, 422)
+        assert answer.status_code in refusal_codes, f"{describe_request(answer)}: {answer.text[:500]}"
+        assert set(answer.json()) <= {"error", "hint"}, describe_request(answer)

@@ -2,6 +2,8 @@
 
 import csv
 import re
+import textwrap
+from collections import defaultdict
 from datetime import UTC, datetime
 
 import pytest
@@ -12,6 +14,7 @@ from interlock.core.audit.search import AuditSelection, SearchWord, find_audit_r
 from interlock.core.identity import Principal
 from interlock.core.identity.people import ResolvedPrincipal
 from interlock.core.store.tables import audit
+from interlock.surfaces.http.pages.filters import MAX_SEARCH_LENGTH
 from interlock.surfaces.mcp.caller import McpCaller
 from interlock.surfaces.mcp.changes import RequestChangeTool
 from interlock.surfaces.serve_settings import ServeSettings
@@ -62,8 +65,8 @@ def runtime(tmp_path, store_url):
             yield runtime
 
 
-def read_details_by_number(client, word=""):
-    response = client.get("/audit/download", params={"format": "csv", "q": word})
+def read_details_by_number(client, search=""):
+    response = client.get("/audit/download", params={"format": "csv", "q": search})
     rows = list(csv.reader(response.text.splitlines(keepends=True)))[1:]
     return {row[0]: f"{row[3]} {row[5]} {row[8]}" for row in rows if row[2] != "audit.read"}
 
@@ -74,9 +77,16 @@ def test_every_shown_word_finds_its_records(runtime):
     details_by_number = read_details_by_number(client)
     words = set(re.findall(r"[^\W_]{3,}", re.sub(r"\w*\d\w*", "", " ".join(details_by_number.values()))))
     assert {"roll", "then", "Straße", "Heron", "Zürich", "walnut", "same"} <= words
+
+    # A match needs every word of a search, so the words of the same records are searched together.
+    assert not read_details_by_number(client, "walnut Heron")
+    words_by_numbers = defaultdict(list)
     for word in sorted(words):
-        numbers = {number for number, details in details_by_number.items() if word in details}
-        assert numbers <= read_details_by_number(client, word).keys(), word
+        numbers = frozenset(number for number, details in details_by_number.items() if word in details)
+        words_by_numbers[numbers].append(word)
+    for numbers, shared_words in words_by_numbers.items():
+        for search in textwrap.wrap(" ".join(shared_words), MAX_SEARCH_LENGTH):
+            assert numbers <= read_details_by_number(client, search).keys(), search
 
 
 def test_the_database_leaves_out_other_changes_and_questions_also_beside_a_damaged_record(runtime):
