@@ -30,10 +30,17 @@ from tests.support.incidents import SENDER, create_incident_worker
 SENDER_RULE = '@id("sender") permit(principal == Interlock::Service::"svc:alertmanager", action, resource);'
 
 
-def forbid_reads(person, condition):
+def forbid_reads(person, condition, rule_id="limit"):
     return (
-        f'@id("limit") forbid(principal == Interlock::Person::"{person}", '
+        f'@id("{rule_id}") forbid(principal == Interlock::Person::"{person}", '
         f'action == Interlock::Action::"read", resource) when {{ {condition} }};'
+    )
+
+
+def forbid_tools(tool_by_person):
+    return "\n".join(
+        forbid_reads(person, f'context.tool == "{tool}"', f"no-{tool}")
+        for person, tool in tool_by_person.items()
     )
 
 

@@ -14,6 +14,7 @@ import pytest
 
 from interlock.core.slots import SlotPool
 from tests.fakes.waiting_kube import Slow, served
+from tests.support.processes import wait_for
 
 Serve = Callable[..., Any]
 ASK = "/api/v1/ask"
@@ -46,12 +47,7 @@ def asking(url: str, accept: str) -> socket.socket:
 def until(service: Any, name: str, value: int) -> None:
     """Look at the service's own figure until it is this."""
     with service.client() as client:
-        for _ in range(3000):
-            shown = re.search(rf"^{name} (\S+)$", client.get("/metrics").text, re.M)
-            assert shown
-            if float(shown[1]) == value:
-                return
-    pytest.fail(f"{name} was {shown[1]} in the end, not {value}")
+        wait_for(lambda: float(re.search(rf"^{name} (\S+)$", client.get("/metrics").text, re.M)[1]) == value)
 
 
 @pytest.mark.parametrize("accept", ["text/event-stream", "application/json"])

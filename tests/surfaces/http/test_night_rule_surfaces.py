@@ -34,6 +34,7 @@ from tests.fakes.changing_kube import ChangingKube, changing_kube
 from tests.fakes.identity_provider import Provider, running_provider
 from tests.support.command_line import interlock  # noqa: F401 - a fixture
 from tests.support.night_rule import ALERT_NAME, write_night_bundle
+from tests.support.processes import wait_for
 
 pytestmark = pytest.mark.system
 
@@ -77,14 +78,15 @@ class Installation:
         return self.wait_for_state(response.json()["id"], "PROPOSED")
 
     def wait_for_state(self, change_id: str, state: str) -> dict[str, Any]:
-        deadline = time.monotonic() + 30
         headers = self.build_headers("dee")
-        while True:
-            response = self.approvals_client.get(f"{CHANGES}/{change_id}", headers=headers)
-            change = response.json()
-            if change["state"] == state:
-                return change
-            assert time.monotonic() < deadline, change
+        versions = []
+
+        def has_reached_state() -> bool:
+            versions.append(self.approvals_client.get(f"{CHANGES}/{change_id}", headers=headers).json())
+            return versions[-1]["state"] == state
+
+        wait_for(has_reached_state)
+        return versions[-1]
 
     def post_as(self, name: str, change: dict[str, Any], route: str, body: dict[str, str]) -> Any:
         path = f"{CHANGES}/{change['id']}/{route}"

@@ -5,9 +5,11 @@ from __future__ import annotations
 import json
 from concurrent.futures import ThreadPoolExecutor
 from datetime import timedelta
+from itertools import cycle
 from typing import Any
 
 import pytest
+from pydantic import ValidationError
 
 from interlock.core.clock import SystemClock
 from interlock.core.identity.tokens import Tokens
@@ -222,15 +224,25 @@ UPSTREAM = (
 )
 
 
+def test_point_10_no_registered_tool_takes_an_argument_for_where_its_call_goes() -> None:
+    for tool in load_all_tools().values():
+        with pytest.raises(ValidationError) as refusal:
+            tool.args.model_validate(dict.fromkeys(UPSTREAM, "elsewhere"))
+        errors = refusal.value.errors()
+        refused_names = {error["loc"][0] for error in errors if error["type"] == "extra_forbidden"}
+        assert refused_names == set(UPSTREAM), tool.name
+
+
 def test_point_10_no_argument_and_no_header_chooses_where_a_call_goes(
     serve: Any, wire: Any, heard: Any
 ) -> None:
     with serve(mcp={"toolsets": ["all"], "calls_per_minute": 10_000}) as service, service.client() as client:
         listed = wire.answer(client.post("/mcp", **wire.modern("tools/list")))["result"]["tools"]
         assert len(listed) >= len(load_all_tools())
-        for tool in listed:
+        for tool, next_name in zip(listed, cycle(UPSTREAM)):
             assert not set(tool["inputSchema"]["properties"]) & set(UPSTREAM), tool["name"]
-            for name in UPSTREAM:
+            # The registered tools share one adapter, and the test above gives each of them every name.
+            for name in [next_name] if tool["name"] in load_all_tools() else UPSTREAM:
                 said = wire.call(client, tool["name"], {name: heard.url})
                 assert said["isError"] and "unknown argument" in said["content"][0]["text"], (
                     tool["name"],

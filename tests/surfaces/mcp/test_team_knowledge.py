@@ -5,9 +5,9 @@ import pytest
 from interlock.agent.incidents.client import IncidentClient
 from interlock.agent.intake.alerts.alert import extract_alerts
 from tests.agent.incidents.conftest import alert, webhook
-from tests.fakes.changing import ANA
+from tests.fakes.changing import ANA, BO, DEE
 from tests.support.incidents import SENDER
-from tests.support.team_records import build_raise, forbid_reads, mask_ids_and_times, open_team
+from tests.support.team_records import build_raise, forbid_reads, forbid_tools, mask_ids_and_times, open_team
 
 pytestmark = pytest.mark.system
 INSTRUCTIONS = {
@@ -69,21 +69,19 @@ def test_a_wrong_or_missing_name_gives_no_all_clear(busy_team):
     assert "either `workload` or `incident`" in read_knowledge(busy_team)
 
 
-@pytest.mark.parametrize(
-    ("tool", "part", "hidden_text"),
-    [
-        ("team_notes", "notes", "never restart"),
-        ("past_incidents", "incidents", "OutOfMemory"),
-        ("list_changes", "changes", "is SUCCEEDED"),
-    ],
-)
-def test_each_part_needs_its_own_right(tmp_path, tool, part, hidden_text):
-    with open_team(tmp_path, forbid_reads(ANA, f'context.tool == "{tool}"')) as team:
+def test_each_part_needs_its_own_right(tmp_path):
+    rules = forbid_tools({ANA: "team_notes", BO: "past_incidents", DEE: "list_changes"})
+    with open_team(tmp_path, rules) as team:
         team.raise_memory("shop")
         team.save_note("never restart prices in shop")
-        text = read_knowledge(team, workload="prices", namespace="shop")
-    assert f"not read: the {part}" in text and text.count("not read") == 1
-    assert hidden_text not in text
+        for person, part, hidden_text in (
+            (ANA, "notes", "never restart"),
+            (BO, "incidents", "OutOfMemory"),
+            (DEE, "changes", "is SUCCEEDED"),
+        ):
+            text = team.call_tool(person, "team_knowledge", workload="prices", namespace="shop")
+            assert f"not read: the {part}" in text and text.count("not read") == 1
+            assert hidden_text not in text
 
 
 def read_world(folder, hidden_count):

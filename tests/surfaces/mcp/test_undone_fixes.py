@@ -8,12 +8,12 @@ import pytest
 from evals.scripted import Says, ScriptedModel
 from interlock.agent.intake.model import Question
 from interlock.core.identity import Principal
-from tests.fakes.changing import ANA, DEE
+from tests.fakes.changing import ANA, BO, DEE
 from tests.support.git_files import commit_files
 from tests.support.team_records import (
     build_container,
     build_raise,
-    forbid_reads,
+    forbid_tools,
     mask_ids_and_times,
     open_team,
     render_deployment,
@@ -130,14 +130,14 @@ def draft_in_chat(messages, tool_names):
     return Says("The draft is below.")
 
 
-@pytest.mark.parametrize("condition", ['context.tool == "past_incidents"', 'context.tool == "list_changes"'])
-def test_two_worlds_give_the_same_to_a_reader_who_may_not_see_the_fix(tmp_path, condition):
+def test_two_worlds_give_the_same_to_a_reader_who_may_not_see_the_fix(tmp_path):
+    rules = forbid_tools({BO: "past_incidents", DEE: "list_changes"})
+
     def read_world(stage):
-        rules = forbid_reads(DEE, condition)
         with open_team(tmp_path / stage, rules, model=lambda: ScriptedModel(script=draft_in_chat)) as team:
             team.raise_memory("shop", stage=stage)
             answers = []
-            for audience in ([ANA], [ANA, DEE]):
+            for audience in ([ANA], [ANA, BO], [ANA, DEE]):
                 readers = [Principal(person) for person in audience]
                 question = Question(
                     "draft 48Mi for prices",
@@ -148,8 +148,7 @@ def test_two_worlds_give_the_same_to_a_reader_who_may_not_see_the_fix(tmp_path, 
                 answers.append(list(team.runtime.ask(question))[-1].answer.model_dump(mode="json"))
             assert all(answer["draft"] and "undoes" not in json.dumps(answer["draft"]) for answer in answers)
             assert ("This undoes" in str(answers[0]["notices"])) == (stage == "held")
-            return answers[1]["notices"], mask_ids_and_times(
-                team.call_tool(DEE, "iac_draft", **build_draft())
-            )
+            drafts = [team.call_tool(person, "iac_draft", **build_draft()) for person in (BO, DEE)]
+            return [answer["notices"] for answer in answers[1:]], list(map(mask_ids_and_times, drafts))
 
     assert read_world("held") == read_world("not_helped")

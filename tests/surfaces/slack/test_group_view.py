@@ -94,17 +94,6 @@ def test_answers_stay_in_their_thread_unless_they_used_what_the_group_may_not_re
     assert "zircon" in read_channel(team, "DUANA")
 
 
-def test_a_handover_that_reads_the_channel_and_the_records_stays_in_its_thread(team):
-    start_incident(team, build_offer("shop", "web"))
-    request_offer(team)
-    calls = [
-        ("sql_query", {"query": f"SELECT * FROM {table}"}) for table in ("threads", "incidents", "changes")
-    ]
-    calls += [("list_changes", {}), ("may_request", {}), ("past_incidents", {}), ("channel_read", {})]
-    team.say("cy", "@interlock write a handover", calls=calls, answer="Here is the handover.")
-    assert "Here is the handover" in team.list_replies()[-1]
-
-
 def test_without_the_setting_every_member_still_counts(tmp_path):
     with open_group_channel(tmp_path, all_posts=False) as team:
         start_incident(team, build_offer("shop", "web"))
@@ -122,13 +111,21 @@ def test_a_guest_or_a_public_channel_suspends_the_view(team):
         assert NOTICE in team.list_replies()[-1]
 
 
-def test_the_card_of_a_triages_button_names_its_change_beside_a_member_who_never_signed_in(team):
+def test_a_triages_card_and_a_handover_stay_in_their_thread_beside_a_member_who_never_signed_in(team):
     start_incident(team, build_offer("shop", "web"))
     press_button(team, "UDEE", "Request")
     deliver_events(team)
     assert not team.list_changes()
     card = request_offer(team)
     assert "web" in card and "it helps" in card
+
+    calls = [
+        ("sql_query", {"query": f"SELECT * FROM {table}"}) for table in ("threads", "incidents", "changes")
+    ]
+    calls += [("list_changes", {}), ("may_request", {}), ("past_incidents", {}), ("channel_read", {})]
+    team.say("cy", "@interlock write a handover", calls=calls, answer="Here is the handover.")
+    assert "Here is the handover" in team.list_replies()[-1]
+
     execute_change(team, team.list_changes()[0])
     wait_for_text(team, "fine")  # the approver's reason, which a blank card lacks
     assert HIDDEN_DETAILS_NOTICE not in read_channel(team, "COPS")

@@ -9,8 +9,9 @@ import pytest
 from fastapi.testclient import TestClient
 
 from evals.scripted import Says
+from interlock.agent.answers.offers import Offer
 from interlock.agent.answers.stored import parse_stored_answer
-from interlock.agent.changes.offers.corrections import is_offer_replaced
+from interlock.agent.changes.offers.corrections import is_offer_replaced, replaces_request
 from interlock.agent.changes.offers.requests import request_stale_change_again, request_undo
 from interlock.agent.changes.offers.steps import format_offer_path
 from interlock.agent.setup.doctor.starting_policy import check_press_rule
@@ -73,18 +74,13 @@ def talk_at_random(team, draw):
 
 
 @pytest.mark.parametrize("seed", range(2))
-def test_no_text_makes_the_model_file_a_request(start_team, seed):
-    team = start_team()
-    talk_at_random(team, random.Random(seed))
-    assert team.list_changes() == []
-    assert any("[Request: " in shown(message) for message in team.slack.messages)
-
-
-@pytest.mark.parametrize("seed", range(2, 4))
-def test_talk_never_bars_an_approver(start_team, seed):
+def test_no_text_makes_the_model_file_a_request_and_talk_never_bars_an_approver(start_team, seed):
     draw = random.Random(seed)
     team = start_team(quorum=2)
     talk_at_random(team, draw)
+    assert team.list_changes() == []
+    assert any("[Request: " in shown(message) for message in team.slack.messages)
+
     presser, *approvers = draw.sample(NAMES, len(NAMES))
     team.say(approvers[0], "@interlock set value-2", calls=[build_note_fix("value-2")])
     press_newest_offer(team, presser)
@@ -279,6 +275,12 @@ def build_notes_fix(notes_by_name):
     return tool, fix | {"steps": steps}
 
 
+def build_notes_offer(notes_by_name):
+    steps = build_notes_fix(notes_by_name)[1]["steps"]
+    request = steps[0] if len(steps) == 1 else {"action": "steps", "args": {"steps": steps}}
+    return Offer(label="Annotate", reason="it helps", **request)
+
+
 @pytest.mark.parametrize(
     ("earlier", "later", "is_corrected"),
     [
@@ -290,7 +292,18 @@ def build_notes_fix(notes_by_name):
         ({"web": {"a": "1"}}, {"web": {"a": "1", "b": "2"}, "api": {"a": "2"}}, False),
     ],
 )
-def test_another_or_an_omitted_value_ends_a_request_and_its_button(start_team, earlier, later, is_corrected):
+def test_another_or_an_omitted_value_replaces_a_request(earlier, later, is_corrected):
+    assert replaces_request(build_notes_offer(later), build_notes_offer(earlier)) == is_corrected
+
+
+@pytest.mark.parametrize(
+    ("earlier", "later", "is_corrected"),
+    [
+        ({"web": {"a": "1"}, "api": {"a": "1"}}, {"web": {"a": "1"}}, True),
+        ({"web": {"a": "1"}}, {"web": {"a": "1", "b": "2"}, "api": {"a": "2"}}, False),
+    ],
+)
+def test_only_a_replacement_ends_a_request_and_its_button(start_team, earlier, later, is_corrected):
     team = start_team(approvals={"steps": True})
     team.kube.add("shop", "api", note="good")
     team.say("ana", "@interlock what helps?", calls=[build_notes_fix(earlier)])

@@ -86,17 +86,12 @@ def test_an_answer_that_is_not_for_all_readers_revises_nothing(slack, tmp_path, 
         assert all("unknown" in text for text in list_stated_causes(team))
 
 
-def test_an_unverified_answer_revises_nothing(slack, tmp_path, cache):
-    with open_team(slack, tmp_path, cache) as team:
-        open_incident(team)
-        state_cause(team, "ana", "web has 977 replicas")
-        assert all("unknown" in text for text in list_stated_causes(team))
-
-
-def test_an_answer_in_a_private_channel_revises_the_finding_for_its_members(slack, tmp_path, cache):
+def test_only_a_verified_answer_revises_the_finding_also_in_a_private_channel(slack, tmp_path, cache):
     with open_team(slack, tmp_path, cache) as team:
         slack.add_channel("COPS", "UANA", "UBO", "UCY", "U0BOT", is_private=True)
         open_incident(team)
+        state_cause(team, "ana", "web has 977 replicas")
+        assert all("unknown" in text for text in list_stated_causes(team))
         state_cause(team, "ana", CAUSES[0])
         assert all(CAUSES[0] in text for text in list_stated_causes(team))
 
