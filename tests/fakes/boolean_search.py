@@ -5,6 +5,7 @@ from __future__ import annotations
 import re
 from collections.abc import Callable
 from fnmatch import fnmatchcase
+from functools import cache
 from typing import TypeVar
 
 T = TypeVar("T")
@@ -37,7 +38,12 @@ def has_word(pattern: str, text: str) -> bool:
 
 def has_phrase(phrase: str, text: str) -> bool:
     """Whether the text has the phrase in any case, with no letter or digit next to it."""
-    return bool(re.search(rf"(?i)(?<![^\W_]){re.escape(phrase)}(?![^\W_])", text))
+    return bool(_compile_phrase(phrase).search(text))
+
+
+@cache
+def _compile_phrase(phrase: str) -> re.Pattern[str]:
+    return re.compile(rf"(?i)(?<![^\W_]){re.escape(phrase)}(?![^\W_])")
 
 
 def _any[T](tokens: list[str], leaf: Callable[[str], Test[T]], field: str) -> Test[T]:

@@ -138,7 +138,7 @@ def _run(query: str, events: list[Event]) -> list[list[dict[str, str]]]:
 
 
 def _at(event: Event) -> float:
-    return datetime.strptime(event["@timestamp"], "%Y-%m-%d %H:%M:%S.%f").replace(tzinfo=UTC).timestamp()
+    return datetime.fromisoformat(event["@timestamp"]).replace(tzinfo=UTC).timestamp()
 
 
 def _failed(kind: str, message: str) -> Reply:

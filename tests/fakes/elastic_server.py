@@ -14,6 +14,7 @@ from collections.abc import Callable, Iterator
 from dataclasses import dataclass, field
 from datetime import datetime
 from fnmatch import fnmatchcase
+from functools import lru_cache
 from itertools import product
 from typing import Any
 
@@ -385,6 +386,7 @@ def _list_group_values(source: Doc, doc: Doc) -> list[Any]:
     return [int(seconds // step) * step * 1000]
 
 
+@lru_cache(maxsize=1_024)
 def _words(text: str) -> list[str]:
     return [word.lower() for word in _WORD.findall(text)]
 

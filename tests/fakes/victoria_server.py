@@ -120,7 +120,8 @@ def _build_phrase_test(name: str, phrase: str) -> Test:
 
 
 def _between(start: str, end: str) -> Test:
-    return lambda entry: _exact(start) <= _exact(entry["_time"]) < _exact(end)
+    exact_start, exact_end = _exact(start), _exact(end)
+    return lambda entry: exact_start <= _exact(entry["_time"]) < exact_end
 
 
 def _exact(time: str) -> tuple[str, str]:

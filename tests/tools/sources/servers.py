@@ -224,6 +224,6 @@ def run_jaeger():
         ]
         argv += [f"--collector.zipkin.host-port=127.0.0.1:{server.second_port}"]
         argv += [f"--{flag}=127.0.0.1:{find_free_port()}" for flag in other_listeners]
-        with _run(server, argv, env={"JAEGER_DISABLED": "true"}):
+        with _run(server, argv, env={"JAEGER_DISABLED": "true", "GOGC": "400"}):
             wait_until(lambda: is_listening(server.second_port))
             yield server

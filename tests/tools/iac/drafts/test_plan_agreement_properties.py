@@ -116,7 +116,7 @@ class Team:
         migrated(folder / "state")
 
     def run_tofu(self, *args):
-        environment = {"HOME": str(self.folder), "CHECKPOINT_DISABLE": "1"}
+        environment = {"HOME": str(self.folder), "CHECKPOINT_DISABLE": "1", "GOGC": "400"}
         command = [program("tofu"), f"-chdir={self.clone}/app", *args]
         return subprocess.run(command, env=environment, check=True, capture_output=True).stdout
 

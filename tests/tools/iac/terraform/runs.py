@@ -89,7 +89,13 @@ def bare_command(folder: Path, *arguments: str, **environment: str) -> subproces
     return subprocess.run(
         [terraform(), arguments[0], *options, *arguments[1:]],
         cwd=folder,
-        env={"PATH": os.environ["PATH"], "HOME": str(folder), **OPT_OUT_VARIABLES, **environment},
+        env={
+            "PATH": os.environ["PATH"],
+            "HOME": str(folder),
+            "GOGC": "400",
+            **OPT_OUT_VARIABLES,
+            **environment,
+        },
         stdin=subprocess.DEVNULL,
         capture_output=True,
         text=True,

@@ -26,8 +26,9 @@ def moto(log: Path) -> Iterator[str]:
     if not MOTO.exists():
         missing("no moto: `make test-deps` installs it")
     command = [str(MOTO), "-H", "127.0.0.1", "-p", "0"]
+    environment = {"MOTO_EC2_LOAD_DEFAULT_AMIS": "false"}
     with subprocess.Popen(
-        command, stderr=subprocess.PIPE, stdout=subprocess.DEVNULL, text=True, env={}
+        command, stderr=subprocess.PIPE, stdout=subprocess.DEVNULL, text=True, env=environment
     ) as server:
         assert server.stderr
         try:

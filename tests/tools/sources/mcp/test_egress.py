@@ -161,6 +161,7 @@ def opened(tmp_path: Path, rack: Rack, accepted: Desk) -> Iterator[Callable[...,
             }
             sections: Json = {
                 "agent": {"model": "openai:test", "base_url": fake.url},
+                "knowledge": {"use_shipped_runbooks": False},
                 "mcp_servers": {"servers": {"rack": server}},
                 "policy": {"bundle": str(policies)} if policies else {},
             }

@@ -47,7 +47,9 @@ def connect(tmp_path):
             }
             return stack.enter_context(
                 open_runtime(
-                    Settings({"platforms": {"sources": sources}}),
+                    Settings(
+                        {"platforms": {"sources": sources}, "knowledge": {"use_shipped_runbooks": False}}
+                    ),
                     principal=Principal("local:tester", groups=("ml",)),
                     cluster_url=cluster_url,
                     state_dir=migrated(tmp_path / "state"),

@@ -137,7 +137,8 @@ def test_the_shipped_recording_names_version_run_and_time(tmp_path):
 @pytest.mark.parametrize("how", [{"alias": "challenger"}, {"moved": 10}, {"moved": 600}])
 def test_a_move_without_an_edge_or_at_another_time_is_no_cause(tmp_path, how):
     migrated(tmp_path / "state")
-    with opened(tmp_path, incidents.alias_moved(tmp_path / "replay", **how)) as runtime:
+    settings = Settings({"knowledge": {"use_shipped_runbooks": False}})
+    with opened(tmp_path, incidents.alias_moved(tmp_path / "replay", **how), settings=settings) as runtime:
         assert "alias" not in brief(runtime, "why does scoring fail?")
 
 
