@@ -12,6 +12,7 @@ import pytest
 
 from interlock.core.policy.unredacted_search import INITIAL_REDACTION_SETTINGS
 from interlock.tools.sources.logs.backend import LogQuery, UnparsedLine
+from interlock.tools.sources.logs.neighbours import WIDE_GAP
 from interlock.tools.sources.logs.redacted_search import search_local_lines
 from interlock.tools.sources.logs.store import (
     StoreRecord,
@@ -108,6 +109,22 @@ def test_a_store_finds_and_learns_what_it_does_from_parsed_lines(seed):
         assert (page, cleaned_secrets) == search_store_lines(parsed_lines, query)
         pages.append(page)
     assert pages[0].total == 3
+
+
+@pytest.mark.parametrize("step", [1, -1])
+def test_a_store_hides_a_copy_whose_name_is_beyond_the_neighbours_of_the_hit(step):
+    secret = draw_secrets(0)[0]
+    rows = [
+        f"DEBUG login password={secret}",
+        *["INFO all is well"] * 2 * WIDE_GAP,
+        f"WARN {HIT} for {secret}",
+    ]
+    records = build_records(rows[::step])
+    page, _ = search_store_lines(convert_records(records), LogQuery(text=HIT, limit=1_000))
+    assert page.total == 1
+    assert secret not in page.lines[0].text
+    guess = LogQuery(text=f"for {secret[:6]}", limit=1_000)
+    assert search_store_lines(convert_records(records), guess)[0].total == 0
 
 
 def test_a_store_leaves_most_lines_without_a_hit_unparsed():
