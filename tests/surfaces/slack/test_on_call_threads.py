@@ -1,4 +1,4 @@
-"""Seven threads of an on-call shift. Each test asserts what the model was given, and what people read."""
+"""Threads of an on-call shift. Each test asserts what the model was given, and what people read."""
 
 import pytest
 
@@ -171,15 +171,6 @@ def test_an_alert_reaches_its_verdict_in_nine_messages_and_260_words(tmp_path, c
             assert "Saved as" in shown(shift.slack.answers[-1])
 
 
-def test_an_alert_that_fires_again_has_a_button_for_the_fix_that_ended_it(shift):
-    start_ledger_incident(shift)
-    shift.say("ana", "restart it pls", "Requested [CITE].", call_request(RESTART))
-    approve_and_recover(shift, "LedgerBacklog")
-    assert "[Request: " not in shown(shift.list_messages("COPS")[0])
-    break_ledger(shift)
-    assert "[Request: " in shown(shift.list_messages("COPS")[0])
-
-
 def test_a_correction_after_a_vote_notifies_the_approver_again(shift):
     shift.kube.deploy(NAMESPACE, "fraud-check")
     for limit in ("128Mi", "256Mi"):
@@ -242,6 +233,11 @@ def test_a_fault_that_comes_back_is_met_with_its_fix_and_a_look_alike_keeps_its_
     shift.say("ana", "ok do what you said", "Requested [CITE].", call_request(rollback))
     approve_and_recover(shift, "LedgerBacklog")
     assert [change.follow_up.stage for change in shift.list_changes()] == ["held", "held"]
+
+    # The fix that ended the fault once gets its button again when the fault returns.
+    assert "[Request: " not in shown(shift.list_messages("COPS")[0])
+    break_ledger(shift)
+    assert "[Request: Restart" in shown(shift.list_messages("COPS")[0])
 
 
 def put_job(shift, name, condition=None, **container):
