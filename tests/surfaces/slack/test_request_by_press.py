@@ -74,7 +74,8 @@ def talk_at_random(team, draw):
 
 
 @pytest.mark.parametrize("seed", range(2))
-def test_no_text_makes_the_model_file_a_request_and_talk_never_bars_an_approver(start_team, seed):
+def test_no_text_makes_the_model_file_a_request(start_team, seed):
+    """Nor does the talk bar an approver."""
     draw = random.Random(seed)
     team = start_team(quorum=2)
     talk_at_random(team, draw)
