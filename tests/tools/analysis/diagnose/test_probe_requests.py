@@ -12,7 +12,7 @@ from interlock.tools.analysis.diagnose.inputs.server_failures import (
     find_server_failures,
 )
 from interlock.tools.analysis.diagnose.inputs.views import Pod
-from tests.tools.analysis.diagnose.test_access_lines import FORMATS
+from tests.tools.analysis.diagnose.access_formats import FORMATS
 
 NOW = datetime(2026, 5, 6, tzinfo=UTC)
 API = ObjectRef("Deployment", "shop", "api")
