@@ -15,7 +15,7 @@ import re
 from collections.abc import Mapping, Sequence
 from importlib import import_module
 from pathlib import Path
-from typing import TYPE_CHECKING, get_args
+from typing import TYPE_CHECKING, Any, get_args
 
 from interlock.core.errors import BadInput, UnknownName
 from interlock.core.formats.mappings import map_json_strings, merge_mappings
@@ -107,7 +107,7 @@ class Settings:
         raw_section = self._raw_sections.get(name)
         if not raw_section and not model.__pydantic_complete__:
             # The defaults need no validation, and building a section's validator is slow.
-            return model.model_construct()
+            return _construct_default_section(model)
         return _validate_settings_section(name, model, raw_section or {}, self)
 
     def get_raw_value(self, *path: str) -> JsonValue:
@@ -287,6 +287,17 @@ _UNTRUSTED_FORMAT = build_settings_format(HARMLESS_SECTIONS, import_section_mode
 def _find_section_name(model: type[BaseModel]) -> str:
     model_path = f"{model.__module__}:{model.__qualname__}"
     return next(name for name, section_model_path in SECTIONS.items() if section_model_path == model_path)
+
+
+def _construct_default_section[Section: "BaseModel"](model: type[Section]) -> Section:
+    # Pydantic would parse the signature of each of these factories, at every call.
+    empty_values: dict[str, Any] = {}
+    for name, field in model.model_fields.items():
+        if field.default_factory is dict:
+            empty_values[name] = {}
+        elif field.default_factory is list:
+            empty_values[name] = []
+    return model.model_construct(set(), **empty_values)
 
 
 def _validate_settings_section[Section: "BaseModel"](
