@@ -8,7 +8,6 @@ Loading fails closed: a bundle that cannot be read, or was not signed off, provi
 
 from __future__ import annotations
 
-import os
 import threading
 from collections.abc import Callable, Iterable, Sequence
 from dataclasses import dataclass, replace
@@ -447,8 +446,8 @@ class PolicyReloader:
 def _fingerprint_folder_files(folder: Path | None) -> BundleFingerprint:
     if folder is None or not folder.is_dir():
         return ()
-    with os.scandir(folder) as entries:
-        stats = sorted((entry.name, entry.stat()) for entry in entries if entry.is_file())
+    files = sorted(path for path in folder.iterdir() if path.is_file())
+    stats = [(path.name, path.stat()) for path in files]
     # A copy may keep the old modification time and size, but the inode's change time cannot be set back.
     return tuple(
         (name, stat.st_ino, stat.st_ctime_ns, stat.st_mtime_ns, stat.st_size) for name, stat in stats
