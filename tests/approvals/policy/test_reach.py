@@ -112,6 +112,7 @@ def collect_namespaces(board, before, after):
         ("10.0.0.1:80", {"billing"}),
         ("192.0.2.7:80", set()),
         ("config.yaml", set()),
+        ("web..pod.example", set()),
         ("api.svc", set()),
         ("example.com", set()),
         ("api.shop", set()),
