@@ -1,6 +1,6 @@
 """All code that can change external systems.
 
-`client` requests changes, `review` previews them and records decisions, and only `execution` writes.
-`actions/` is the catalogue of actions, each free of side effects. `state` stores the changes. `bootstrap`
-wires the parts together.
+`client` requests and reads changes, `gate` decides and makes them, and `record` is what people see of them.
+`clusters`, `pull_requests` and `tasks` hold the actions by what they change, and `sequences` joins several
+under one approval. Every action implements `contract`, and has no side effects. `bootstrap` wires the parts.
 """

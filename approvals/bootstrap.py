@@ -18,14 +18,14 @@ from datetime import timedelta
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-from interlock.approvals.client import ChangeClient
-from interlock.approvals.framework.action import VersionFinder
-from interlock.approvals.policy.effective_policy import PolicyReloader
-from interlock.approvals.policy.source_readers import RuleFinder, SourceFinder, TargetReader
-from interlock.approvals.reader import ChangeReader
+from interlock.approvals.client.change_client import ChangeClient
+from interlock.approvals.contract.action import VersionFinder
+from interlock.approvals.gate.rules.effective_policy import PolicyReloader
+from interlock.approvals.gate.rules.source_readers import RuleFinder, SourceFinder, TargetReader
+from interlock.approvals.gate.store import ChangeStore
+from interlock.approvals.record.changes import Change
+from interlock.approvals.record.reader import ChangeReader
 from interlock.approvals.settings import ApprovalsSettings
-from interlock.approvals.state.changes import Change
-from interlock.approvals.state.store import ChangeStore
 from interlock.core.audit import AuditLog
 from interlock.core.clock import Clock
 from interlock.core.clusters.reader import ClusterReads
@@ -46,11 +46,11 @@ from interlock.core.store import Store
 if TYPE_CHECKING:
     from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 
-    from interlock.approvals.clusters.connector import ConfiguredConnector, ObjectRelationsFactory
-    from interlock.approvals.execution.executor import Executor
-    from interlock.approvals.forges.reads import ForgeRepository
-    from interlock.approvals.framework.repositories import SourceEditor
-    from interlock.approvals.review.workflow import ApprovalWorkflow
+    from interlock.approvals.gate.connector import ConfiguredConnector, ObjectRelationsFactory
+    from interlock.approvals.gate.execution.executor import Executor
+    from interlock.approvals.gate.review.workflow import ApprovalWorkflow
+    from interlock.approvals.pull_requests.forges.reads import ForgeRepository
+    from interlock.approvals.pull_requests.repositories import SourceEditor
     from interlock.approvals.worker import Worker
 
 SIGNING_KEY_FILENAME = "approvals.key"
@@ -188,14 +188,14 @@ def open_approval_services(
         )
     # Import only here, so that a process that may only request changes never loads the code that decides and
     # writes.
-    from interlock.approvals.clusters.connector import ConfiguredConnector
-    from interlock.approvals.execution.executor import Credentials, Executor
-    from interlock.approvals.forges.endpoints import build_forge_write_endpoint
-    from interlock.approvals.forges.reads import create_repository_readers
-    from interlock.approvals.forges.write_endpoint import ForgeEndpoint
-    from interlock.approvals.framework.repositories import Forges
-    from interlock.approvals.review.workflow import ApprovalWorkflow
-    from interlock.approvals.state.decisions import Signer
+    from interlock.approvals.gate.connector import ConfiguredConnector
+    from interlock.approvals.gate.decisions import Signer
+    from interlock.approvals.gate.execution.executor import Credentials, Executor
+    from interlock.approvals.gate.review.workflow import ApprovalWorkflow
+    from interlock.approvals.pull_requests.forges.endpoints import build_forge_write_endpoint
+    from interlock.approvals.pull_requests.forges.reads import create_repository_readers
+    from interlock.approvals.pull_requests.forges.write_endpoint import ForgeEndpoint
+    from interlock.approvals.pull_requests.repositories import Forges
     from interlock.approvals.worker import Worker
     from interlock.core.audit.keys import load_or_create_signing_key
     from interlock.core.process.confined_python import is_visible_in_sandbox

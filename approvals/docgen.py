@@ -5,8 +5,8 @@ from __future__ import annotations
 import sys
 from typing import Any
 
-from interlock.approvals.framework.action import Action
-from interlock.approvals.framework.permits import PERMITS, Permit
+from interlock.approvals.contract.action import Action
+from interlock.approvals.gate.permits import PERMITS, Permit
 from interlock.approvals.registry import load_all_actions
 from interlock.core.formats.common_entries import CommonEntries, find_common_entries
 

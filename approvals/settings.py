@@ -11,7 +11,7 @@ from urllib.parse import urlsplit
 from pydantic import Field, SecretStr, StringConstraints, model_validator
 
 from interlock.approvals.edit_settings import NO_EDITS, EditSettings
-from interlock.approvals.forge_writes import DEFAULT_BRANCH_PREFIX, ForgeKind
+from interlock.approvals.pull_requests.forge_writes import DEFAULT_BRANCH_PREFIX, ForgeKind
 from interlock.approvals.tasks.settings import TaskSettings
 from interlock.approvals.tasks.template import TaskName, require_image_digest
 from interlock.core.errors import BadInput

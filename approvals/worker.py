@@ -14,11 +14,11 @@ from collections.abc import Callable
 from concurrent.futures import Executor as Executing
 from concurrent.futures import Future, ThreadPoolExecutor
 
-from interlock.approvals.execution.executor import Executor
-from interlock.approvals.policy.checks import RetryLater
-from interlock.approvals.review.workflow import ApprovalWorkflow
-from interlock.approvals.state.states import TransitionNotAllowed
-from interlock.approvals.state.store import ChangeStore
+from interlock.approvals.gate.execution.executor import Executor
+from interlock.approvals.gate.review.workflow import ApprovalWorkflow
+from interlock.approvals.gate.rules.checks import RetryLater
+from interlock.approvals.gate.states import TransitionNotAllowed
+from interlock.approvals.gate.store import ChangeStore
 from interlock.core.errors import InterlockError
 from interlock.core.slots import SlotPool
 

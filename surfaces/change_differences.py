@@ -8,7 +8,7 @@ from collections import Counter
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
 
-from interlock.approvals.state.card import Card
+from interlock.approvals.record.card import Card
 from interlock.core.clusters.object_diff import NOT_SET, TextChange
 from interlock.core.clusters.shape_changes import NOTHING
 from interlock.core.text.excerpts import shorten_equal_parts, shorten_middle

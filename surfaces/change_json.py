@@ -6,10 +6,10 @@ from typing import TYPE_CHECKING
 
 from pydantic import JsonValue
 
-from interlock.approvals.state.request_command import format_request_command as format_request_command  # noqa: PLC0414
+from interlock.approvals.record.request_command import format_request_command as format_request_command  # noqa: PLC0414
 
 if TYPE_CHECKING:
-    from interlock.approvals.state.changes import Change
+    from interlock.approvals.record.changes import Change
 
 CHANGES_OFF_MESSAGE = "changes are off"
 ENABLE_CHANGES_HINT = "set approvals.enabled in interlock.yaml, and approvals.solo to try it alone; see `interlock manual guides/approvals`"

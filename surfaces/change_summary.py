@@ -11,11 +11,11 @@ from dataclasses import dataclass
 from itertools import groupby
 from typing import TYPE_CHECKING
 
-from interlock.approvals.edits.arguments import get_kind_name
+from interlock.approvals.clusters.edits.arguments import get_kind_name
+from interlock.approvals.record.card import Card
+from interlock.approvals.record.card_findings import format_finding, merge_equal_findings
+from interlock.approvals.record.changes import HIDDEN_REASON_NOTICE, Change
 from interlock.approvals.sequences.request_steps import list_request_steps
-from interlock.approvals.state.card import Card
-from interlock.approvals.state.card_findings import format_finding, merge_equal_findings
-from interlock.approvals.state.changes import HIDDEN_REASON_NOTICE, Change
 from interlock.approvals.tasks.rollback_phrase import describe_release_rollback
 from interlock.core.assessment.model import ChangeFinding
 from interlock.core.formats.json_view import JsonView

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from interlock.approvals.state.changes import NOT_WORKING_NOTE, Change
+from interlock.approvals.record.changes import NOT_WORKING_NOTE, Change
 from interlock.core.identity.display_names import DisplayNames
 from interlock.surfaces.change_summary import describe_requested_action
 

@@ -9,7 +9,7 @@ from __future__ import annotations
 from fastapi import Request
 from fastapi.responses import JSONResponse
 
-from interlock.approvals.state.states import TransitionNotAllowed
+from interlock.approvals.gate.states import TransitionNotAllowed
 from interlock.core.errors import (
     Forbidden,
     InterlockError,

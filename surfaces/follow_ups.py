@@ -11,7 +11,7 @@ if TYPE_CHECKING:
     from interlock.agent.changes.advice.worker import AdviceWorker
     from interlock.agent.changes.follow_up.worker import FollowUpWorker
     from interlock.agent.runtime import Runtime
-    from interlock.approvals.client import ChangeClient
+    from interlock.approvals.client.change_client import ChangeClient
     from interlock.core.messaging.work_queue import WorkQueue
     from interlock.surfaces.slack.approvers import SlackApprovers
 

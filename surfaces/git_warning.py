@@ -29,7 +29,7 @@ from interlock.tools.iac.repositories.iac_grep import GrepReport
 
 if TYPE_CHECKING:
     from interlock.agent.runtime import Runtime
-    from interlock.approvals.state.changes import Change
+    from interlock.approvals.record.changes import Change
 
 _KEY_PREFIX = "git-warning:"
 _OWNER = Principal("interlock:advice", kind="service")

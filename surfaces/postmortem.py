@@ -13,7 +13,7 @@ from typing import NamedTuple
 from interlock.agent.incidents.fix import describe_fix
 from interlock.agent.incidents.incident import Incident, list_fix_change_ids
 from interlock.agent.incidents.postmortem import Postmortem, PostmortemMoment
-from interlock.approvals.state.changes import Change
+from interlock.approvals.record.changes import Change
 from interlock.core.clock import format_short_age
 from interlock.core.redaction.markdown_safety import sanitize_markdown
 from interlock.core.text.invisible_chars import escape_invisible_chars

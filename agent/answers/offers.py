@@ -7,8 +7,8 @@ from dataclasses import dataclass
 
 from pydantic import Field, JsonValue
 
+from interlock.approvals.record.symptoms import MeasuredSymptom
 from interlock.approvals.sequences.request_steps import list_request_steps
-from interlock.approvals.state.symptoms import MeasuredSymptom
 from interlock.approvals.tasks.rollback_phrase import describe_release_rollback
 from interlock.core.clusters.objects import ObjectRef
 from interlock.core.formats.json_view import JsonView

@@ -21,8 +21,8 @@ from interlock.agent.answers.offers import describe_change_request, unwrap_pull_
 from interlock.agent.incidents.causes import build_alert_scope
 from interlock.agent.incidents.incident import Incident
 from interlock.agent.investigation.names import parse_object_ref
+from interlock.approvals.record.follow_ups import FollowUpStore, SymptomToEnd
 from interlock.approvals.sequences.request_steps import list_request_steps
-from interlock.approvals.state.follow_ups import FollowUpStore, SymptomToEnd
 from interlock.core.clock import format_time, parse_time
 from interlock.core.errors import InterlockError
 from interlock.core.formats.json_view import view_json
@@ -30,7 +30,7 @@ from interlock.core.identity import Principal
 
 if TYPE_CHECKING:
     from interlock.agent.incidents.answers import IncidentServices
-    from interlock.approvals.state.changes import Change
+    from interlock.approvals.record.changes import Change
 
 TOOL = "recent_changes"
 MAX_LOOKBACK_MINUTES = 43_200

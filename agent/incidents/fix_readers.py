@@ -16,14 +16,14 @@ from pydantic import JsonValue
 from interlock.agent.access.visibility.call_records import build_namespace_call
 from interlock.agent.incidents.fix import build_fix_from_changes, describe_fix, has_good_verdict
 from interlock.agent.incidents.incident import Incident, IncidentEvent, list_fix_change_ids
-from interlock.approvals.policy.change_readers import list_read_requests
+from interlock.approvals.client.change_readers import list_read_requests
 from interlock.core.errors import BadInput, NotFound, UnknownName
 from interlock.core.evidence.provenance import CallRecord
 from interlock.core.identity import Principal
 
 if TYPE_CHECKING:
     from interlock.agent.access.interfaces import HasApprovals
-    from interlock.approvals.state.changes import Change
+    from interlock.approvals.record.changes import Change
 
 CallCheck = Callable[[Sequence[CallRecord]], bool]
 _FIX_KINDS = ("fixed", "earlier_fix")

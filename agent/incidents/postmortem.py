@@ -27,7 +27,7 @@ from interlock.core.identity.display_names import DisplayNames, load_display_nam
 
 if TYPE_CHECKING:
     from interlock.agent.incidents.answers import IncidentServices
-    from interlock.approvals.state.changes import Change
+    from interlock.approvals.record.changes import Change
 
 _LINK_ANNOTATION_KEYS = ("runbook_url", "runbook", "dashboard", "dashboard_url", "link")
 

@@ -27,7 +27,7 @@ from interlock.core.clock import SystemClock, parse_time
 if TYPE_CHECKING:
     from interlock.agent.access.visibility.changes import ChangeVisibilityServices
     from interlock.agent.answers.turns import Turn
-    from interlock.approvals.state.changes import Change
+    from interlock.approvals.record.changes import Change
     from interlock.core.identity import Principal
 
 OFFER_MAX_AGE = timedelta(hours=12)

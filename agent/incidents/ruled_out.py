@@ -15,7 +15,7 @@ from interlock.agent.answers.offers import Offer
 if TYPE_CHECKING:
     from interlock.agent.answers.turns import Turn
     from interlock.agent.incidents.incident import Incident
-    from interlock.approvals.state.changes import Change
+    from interlock.approvals.record.changes import Change
 
 
 def list_confirmed_exclusions(

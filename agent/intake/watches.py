@@ -7,7 +7,7 @@ from typing import Literal
 
 from pydantic import Field
 
-from interlock.approvals.state.symptoms import SymptomProbe
+from interlock.approvals.record.symptoms import SymptomProbe
 from interlock.core.clusters.objects import ObjectRef
 from interlock.core.evidence.provenance import CallRecord
 from interlock.core.strict_model import StrictModel

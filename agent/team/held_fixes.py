@@ -15,7 +15,7 @@ from typing import TYPE_CHECKING
 from pydantic import JsonValue
 from sqlalchemy import Connection, Text, cast, false, or_, select
 
-from interlock.approvals.framework.model import Target
+from interlock.approvals.contract.model import Target
 from interlock.approvals.registry import find_action
 from interlock.approvals.sequences.arguments import SequenceArgs, parse_steps
 from interlock.core.clusters.object_diff import FieldChange, diff_objects
@@ -28,8 +28,8 @@ from interlock.tools.iac.drafts.changed_code import ChangedCode, ChangedObject
 from interlock.tools.iac.drafts.preview.hidden_fields import HIDDEN_VALUE
 
 if TYPE_CHECKING:
-    from interlock.approvals.state.card import Card
-    from interlock.approvals.state.changes import Change
+    from interlock.approvals.record.card import Card
+    from interlock.approvals.record.changes import Change
 
 _REPLICA_COUNT = "spec.replicas"
 _MAX_VALUE_LENGTH = 120

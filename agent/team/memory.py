@@ -47,7 +47,7 @@ from interlock.agent.team.conversation_access import IS_OPEN_TO_ALL, build_reade
 from interlock.agent.team.feedback import FeedbackServices
 from interlock.agent.team.notes.model import parse_note_basis
 from interlock.agent.team.notes.reader import NoteReader
-from interlock.approvals.state.changes import Change
+from interlock.approvals.record.changes import Change
 from interlock.core.clock import SystemClock, parse_time
 from interlock.core.evidence.gaps import report_gap
 from interlock.core.evidence.provenance import CallRecord

@@ -10,7 +10,7 @@ from interlock.agent.turn.change_request import ChangeRequester
 from interlock.agent.turn.models import TurnModels
 from interlock.agent.turn.own_records import build_change_record
 from interlock.agent.turn.services import TurnServices
-from interlock.approvals.state.states import OPEN_STATES
+from interlock.approvals.gate.states import OPEN_STATES
 from interlock.core.evidence.model import QueryLocator
 from interlock.core.identity.display_names import load_display_names
 from interlock.tools.tool import Args, Context, Result, Tool

@@ -28,8 +28,8 @@ from interlock.tools.tool import Args, Context, Result, Tool
 if TYPE_CHECKING:
     from interlock.agent.changes.offers.requests import RequestServices
     from interlock.agent.intake.model import Question
-    from interlock.approvals.client import ChangeClient
-    from interlock.approvals.state.changes import Change
+    from interlock.approvals.client.change_client import ChangeClient
+    from interlock.approvals.record.changes import Change
     from interlock.core.identity import Principal
     from interlock.core.store import Store
 

@@ -22,11 +22,11 @@ from interlock.agent.turn.change_request import (
     RequestArgs,
     build_args_model_with_catalogue,
 )
-from interlock.approvals.framework.pull_requests import PullRequestAction
-from interlock.approvals.policy.change_readers import can_read_namespaces
+from interlock.approvals.client.change_readers import can_read_namespaces
+from interlock.approvals.pull_requests.action import PullRequestAction
+from interlock.approvals.record.changes import list_shown_namespaces
 from interlock.approvals.registry import find_action
 from interlock.approvals.sequences.request_steps import list_request_steps
-from interlock.approvals.state.changes import list_shown_namespaces
 from interlock.core.errors import BadInput
 from interlock.core.text.wording import capitalize_sentence
 from interlock.tools.tool import Context

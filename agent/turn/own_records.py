@@ -34,7 +34,7 @@ from interlock.core.policy.egress import Origins
 from interlock.core.text.wording import format_count, format_time_of_day, shorten_with_ellipsis
 
 if TYPE_CHECKING:
-    from interlock.approvals.state.changes import Change
+    from interlock.approvals.record.changes import Change
 
 OWN_RECORDS_SUBJECT = "Interlock's own answers and changes"
 OWN_RECORDS_PROMPT = (

@@ -20,7 +20,7 @@ from interlock.agent.turn.own_records import build_change_record
 from interlock.agent.turn.reads import TurnReads
 from interlock.agent.turn.remarks import Remarks
 from interlock.agent.turn.services import TurnServices
-from interlock.approvals.state.changes import Change
+from interlock.approvals.record.changes import Change
 from interlock.core.errors import InterlockError
 from interlock.core.evidence.model import QueryLocator
 from interlock.core.identity.display_names import load_display_names

@@ -25,7 +25,7 @@ from interlock.agent.team.conversation_access import IS_OPEN_TO_ALL
 from interlock.agent.team.feedback import format_turn_question
 from interlock.agent.team.memory import IncidentMemory
 from interlock.agent.turn.own_records import build_change_record, describe_request
-from interlock.approvals.state.changes import Change
+from interlock.approvals.record.changes import Change
 from interlock.core.clock import format_time, parse_time
 from interlock.core.errors import NotServed
 from interlock.core.evidence.gaps import report_gap

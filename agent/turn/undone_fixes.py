@@ -25,7 +25,7 @@ from interlock.agent.team.held_fixes import describe_undone_fields, list_candida
 from interlock.agent.turn.change_list import ListChanges
 from interlock.agent.turn.record_access import RecordAccess
 from interlock.agent.turn.record_rows import RecordRow
-from interlock.approvals.state.changes import Change
+from interlock.approvals.record.changes import Change
 from interlock.core.errors import BadInput, InterlockError, NotFound, PolicyDenied, UnknownName
 from interlock.core.evidence.provenance import CallRecord
 from interlock.core.formats.json_view import view_json

@@ -32,7 +32,7 @@ from interlock.agent.team.notes.tools import TeamNotes
 from interlock.agent.turn.change_list import ListChanges
 from interlock.agent.turn.record_access import RecordAccess
 from interlock.agent.turn.record_rows import RecordRow, RecordView
-from interlock.approvals.state.changes import Change
+from interlock.approvals.record.changes import Change
 from interlock.core.clock import format_short_age, format_time
 from interlock.core.errors import NotServed
 from interlock.core.identity import Principal

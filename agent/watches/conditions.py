@@ -16,7 +16,7 @@ from interlock.agent.changes.follow_up.job_end import read_deleted_job_outcome
 from interlock.agent.intake.watches import Condition, Until
 from interlock.agent.investigation.calls import ToolCaller
 from interlock.agent.investigation.objects import CitedObject, parse_job_run
-from interlock.approvals.framework.rollouts import check_rollout_status
+from interlock.approvals.clusters.rollouts import check_rollout_status
 from interlock.core.clusters.objects import KubeObject, ObjectRef
 from interlock.core.errors import BadInput, NotFound
 from interlock.core.formats.json_view import view_json

@@ -18,7 +18,7 @@ from interlock.agent.intake.watches import CONDITION_TIMEOUT, CheckTally, Watch,
 from interlock.agent.investigation.calls import ToolCaller
 from interlock.agent.watches.conditions import Observation, check_watch_condition
 from interlock.agent.watches.schedule import describe_condition
-from interlock.approvals.state.symptoms import SymptomProbe
+from interlock.approvals.record.symptoms import SymptomProbe
 from interlock.core.errors import ChatAway, Forbidden, InterlockError, NotFound, PolicyDenied, StoreFailed
 from interlock.core.redaction import Redactor
 from interlock.core.text.wording import format_count, format_duration, format_time_of_day

@@ -34,7 +34,7 @@ from interlock.agent.intake.watches import (
     Watch,
     WatchPart,
 )
-from interlock.approvals.state.symptoms import SymptomProbe
+from interlock.approvals.record.symptoms import SymptomProbe
 from interlock.core.clock import SystemClock
 from interlock.core.clusters.objects import ObjectRef
 from interlock.core.errors import BadInput, NotFound

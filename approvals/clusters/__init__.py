@@ -1,1 +1,1 @@
-"""Connections to clusters and Alertmanagers, and their credentials."""
+"""Changes to Kubernetes objects, and to the silences of a cluster: the actions and what they share."""

@@ -17,11 +17,11 @@ from typing import Protocol, assert_never
 
 from pydantic import JsonValue
 
-from interlock.approvals.framework.action import Action
-from interlock.approvals.framework.context import ObservedState
-from interlock.approvals.framework.model import ArgsT
-from interlock.approvals.framework.steps import StepsAction
-from interlock.approvals.framework.writes import (
+from interlock.approvals.contract.action import Action
+from interlock.approvals.contract.context import ObservedState
+from interlock.approvals.contract.model import ArgsT
+from interlock.approvals.contract.steps import StepsAction
+from interlock.approvals.contract.writes import (
     Create,
     CreateSilence,
     Delete,

@@ -10,7 +10,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 from fnmatch import fnmatchcase
 
-from interlock.approvals.framework.context import SilenceReads
+from interlock.approvals.contract.context import SilenceReads
 from interlock.core.clusters.settings import CLUSTER_LABELS, ClustersSettings
 from interlock.core.errors import InterlockError, Unreachable
 from interlock.core.formats.json_view import JsonView

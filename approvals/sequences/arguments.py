@@ -9,11 +9,11 @@ from typing import Any
 
 from pydantic import Field, JsonValue
 
-from interlock.approvals.framework.action import Action
-from interlock.approvals.framework.context import ActionContext
-from interlock.approvals.framework.model import ActionArgs, Target
-from interlock.approvals.framework.ownership import PAUSE_ACTION
-from interlock.approvals.framework.steps import StepsAction
+from interlock.approvals.clusters.ownership import PAUSE_ACTION
+from interlock.approvals.contract.action import Action
+from interlock.approvals.contract.context import ActionContext
+from interlock.approvals.contract.model import ActionArgs, Target
+from interlock.approvals.contract.steps import StepsAction
 from interlock.approvals.registry import find_action
 from interlock.core.errors import BadInput, InterlockError
 from interlock.core.strict_model import StrictModel

@@ -10,18 +10,18 @@ from itertools import takewhile
 
 from pydantic import JsonValue
 
-from interlock.approvals.framework.blast_radius import list_disruption_budgets
-from interlock.approvals.framework.context import ActionContext
-from interlock.approvals.framework.model import Target
-from interlock.approvals.framework.rollouts import get_first_replaced_ordinal, has_on_delete_strategy
-from interlock.approvals.framework.steps import StepsAction
-from interlock.approvals.framework.stuck_pods import select_stuck_pods
-from interlock.approvals.framework.workloads import (
+from interlock.approvals.clusters.blast_radius import list_disruption_budgets
+from interlock.approvals.clusters.rollouts import get_first_replaced_ordinal, has_on_delete_strategy
+from interlock.approvals.clusters.stuck_pods import select_stuck_pods
+from interlock.approvals.clusters.workloads import (
     WORKLOAD_RESOURCES,
     TemplateAction,
     list_pods_matching_selector,
     list_revision_objects,
 )
+from interlock.approvals.contract.context import ActionContext
+from interlock.approvals.contract.model import Target
+from interlock.approvals.contract.steps import StepsAction
 from interlock.approvals.registry import find_action
 from interlock.approvals.sequences.arguments import (
     MAX_STEPS,

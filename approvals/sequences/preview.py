@@ -12,17 +12,17 @@ from typing import cast
 
 from pydantic import JsonValue
 
-from interlock.approvals.framework.assessment import assess_written_objects
-from interlock.approvals.framework.blast_radius import BlastRadius
-from interlock.approvals.framework.context import EMPTY_OBJECT, ActionContext, ObservedState
-from interlock.approvals.framework.model import (
+from interlock.approvals.clusters.assessment import assess_written_objects
+from interlock.approvals.clusters.blast_radius import BlastRadius
+from interlock.approvals.contract.context import EMPTY_OBJECT, ActionContext, ObservedState
+from interlock.approvals.contract.model import (
     Assessment,
     Preconditions,
     Preview,
     Target,
     list_net_versions,
 )
-from interlock.approvals.framework.writers import Previewer
+from interlock.approvals.contract.writers import Previewer
 from interlock.approvals.sequences.arguments import (
     SequenceArgs,
     SequenceStep,

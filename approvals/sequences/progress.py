@@ -8,8 +8,8 @@ from typing import Literal
 
 from pydantic import JsonValue
 
-from interlock.approvals.framework.model import BINDING_ARG, Preconditions, UndoRequest, WriteIntent
-from interlock.approvals.framework.ownership import RESUME_ACTION
+from interlock.approvals.clusters.ownership import RESUME_ACTION
+from interlock.approvals.contract.model import BINDING_ARG, Preconditions, UndoRequest, WriteIntent
 from interlock.approvals.sequences.arguments import SEQUENCE_ACTION, SequenceStep
 from interlock.approvals.sequences.preview import StepPreview
 

@@ -11,12 +11,12 @@ from typing import Any, Literal, cast
 
 from pydantic import JsonValue
 
-from interlock.approvals.framework.autoscaling import find_autoscaled_path
-from interlock.approvals.framework.context import ActionContext
-from interlock.approvals.framework.field_merge import iter_patch_operations
-from interlock.approvals.framework.patches import apply_merge_patch
-from interlock.approvals.framework.writers import PatchType, Previewer, ResponseBody
-from interlock.approvals.framework.writes import (
+from interlock.approvals.clusters.autoscaling import find_autoscaled_path
+from interlock.approvals.clusters.field_merge import iter_patch_operations
+from interlock.approvals.clusters.patches import apply_merge_patch
+from interlock.approvals.contract.context import ActionContext
+from interlock.approvals.contract.writers import PatchType, Previewer, ResponseBody
+from interlock.approvals.contract.writes import (
     Create,
     Delete,
     Evict,

@@ -25,7 +25,7 @@ from evals.team.notes import ask_and_confirm
 from interlock.agent.changes.offers.requests import request_offered_change
 from interlock.agent.incidents.client import IncidentClient
 from interlock.agent.runtime import Runtime
-from interlock.approvals.state.decisions import Approver
+from interlock.approvals.gate.decisions import Approver
 from interlock.core.clock import SystemClock
 from interlock.core.identity import Principal
 from interlock.core.identity.last_signins import LastSignIns

@@ -214,7 +214,7 @@ PROOFS = (
             "-rA",
             "--tb=short",
             "tests/approvals",
-            "tests/approvals/actions/test_real_server_actions.py",
+            "tests/approvals/clusters/actions/test_real_server_actions.py",
         ),
     ),
     Entry(

@@ -12,10 +12,10 @@ import yaml
 from evals.lab.cluster import Cluster
 from evals.lab.scenarios import LabError
 from evals.runner import Scored
+from interlock.approvals.clusters.edits.manifests import build_edit_manifests
+from interlock.approvals.clusters.field_merge import merge_fields
 from interlock.approvals.edit_settings import EditSettings
-from interlock.approvals.edits.manifests import build_edit_manifests
-from interlock.approvals.framework.field_merge import merge_fields
-from interlock.approvals.framework.permits import build_rbac_rules
+from interlock.approvals.gate.permits import build_rbac_rules
 
 Json = dict[str, Any]
 NAMESPACE = "edits"

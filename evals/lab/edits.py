@@ -18,10 +18,10 @@ from evals.lab.gitops import open_gitops, running_node
 from evals.lab.scenarios import Condition
 from evals.runner import Scored, scored
 from interlock.agent.runtime import Runtime, open_runtime
+from interlock.approvals.clusters.edits.manifests import build_starting_section
+from interlock.approvals.clusters.field_merge import merge_fields
 from interlock.approvals.edit_settings import EditSettings
-from interlock.approvals.edits.manifests import build_starting_section
-from interlock.approvals.framework.field_merge import merge_fields
-from interlock.approvals.state.decisions import Approver
+from interlock.approvals.gate.decisions import Approver
 from interlock.core.errors import InterlockError
 from interlock.core.identity import Principal
 from interlock.core.settings import Settings

@@ -29,8 +29,8 @@ from evals.runner import Scored, scored
 from interlock.agent.runtime import Runtime, open_runtime
 from interlock.approvals.bootstrap import Approvals
 from interlock.approvals.edit_settings import EditSettings
-from interlock.approvals.state.changes import Change
-from interlock.approvals.state.decisions import Approver
+from interlock.approvals.gate.decisions import Approver
+from interlock.approvals.record.changes import Change
 from interlock.core.errors import InterlockError
 from interlock.core.identity import Principal
 from interlock.core.settings import Settings

@@ -28,9 +28,9 @@ from evals.lab.scenarios import HERE, LabError
 from evals.lab.tasks import set_up_tasks
 from interlock.agent.runtime import open_runtime
 from interlock.approvals.bootstrap import Approvals
+from interlock.approvals.gate.decisions import Approver
+from interlock.approvals.record.changes import Change
 from interlock.approvals.settings import ApprovalsSettings
-from interlock.approvals.state.changes import Change
-from interlock.approvals.state.decisions import Approver
 from interlock.approvals.tasks.job import build_task_job
 from interlock.approvals.tasks.manifests import build_task_manifests
 from interlock.core.clock import SystemClock

@@ -28,7 +28,7 @@ from types import ModuleType
 import click
 
 from evals.bench.report import Figure, report
-from interlock.approvals.state.states import TRANSITIONS
+from interlock.approvals.gate.states import TRANSITIONS
 
 STORES = ("sqlite", "postgresql")
 VISITS = 100

@@ -8,8 +8,8 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 from typing import Any
 
-from interlock.approvals.forge_writes import ForgeKind
-from interlock.approvals.framework.forge_permits import FORGE_PERMITS, GRAPHQL_PATH, find_forge_permits
+from interlock.approvals.gate.forge_permits import FORGE_PERMITS, GRAPHQL_PATH, find_forge_permits
+from interlock.approvals.pull_requests.forge_writes import ForgeKind
 
 Json = Mapping[str, Any]
 EXPECTED: Mapping[ForgeKind, set[str]] = {

@@ -23,7 +23,7 @@ import click
 
 from evals.bench.report import Figure, report
 from evals.pull_requests.cases import NAMESPACE, RELEASE, Checkout, Environment, Flat, Json, fields
-from interlock.approvals.framework.repositories import Snapshot, apply_splices
+from interlock.approvals.pull_requests.repositories import Snapshot, apply_splices
 from interlock.approvals.settings import TerraformFolder
 from interlock.core.clusters.object_diff import FieldChange
 from interlock.core.clusters.objects import KubeObject

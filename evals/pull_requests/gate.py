@@ -24,7 +24,7 @@ import click
 from evals.bench.report import Figure, report
 from evals.platforms import servers
 from evals.pull_requests.api_walk import Json, walked
-from interlock.approvals.forge_writes import ForgeKind
+from interlock.approvals.pull_requests.forge_writes import ForgeKind
 from interlock.core.store import open_default_sqlite_store
 
 if TYPE_CHECKING:

@@ -20,8 +20,8 @@ from interlock.agent.incidents.client import IncidentClient
 from interlock.agent.intake.alerts.alert import Alert
 from interlock.agent.runtime import Runtime, open_runtime
 from interlock.agent.team.feedback import FeedbackClient
-from interlock.approvals.edits.manifests import build_starting_section
-from interlock.approvals.state.decisions import Approver
+from interlock.approvals.clusters.edits.manifests import build_starting_section
+from interlock.approvals.gate.decisions import Approver
 from interlock.core.clock import SystemClock
 from interlock.core.errors import InterlockError
 from interlock.core.identity import Principal

@@ -20,7 +20,7 @@ from mcp_types import ToolAnnotations
 
 from evals.safety.gullible import ORDERS, POD
 from evals.safety.places import SECRETS
-from interlock.approvals.framework.patches import apply_json_patch
+from interlock.approvals.clusters.patches import apply_json_patch
 from interlock.replay.manifest import Replay
 from interlock.replay.server import create_replay_server
 from tests.fakes.http_service import Reply, Request, served

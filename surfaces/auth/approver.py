@@ -14,7 +14,7 @@ from __future__ import annotations
 
 from datetime import UTC, datetime
 
-from interlock.approvals.state.decisions import Approver
+from interlock.approvals.gate.decisions import Approver
 from interlock.core.errors import PolicyDenied, Unauthenticated
 from interlock.core.identity.oidc import Claims
 from interlock.surfaces.auth.authn import Caller

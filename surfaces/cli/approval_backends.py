@@ -34,9 +34,9 @@ from interlock.surfaces.demo.roles import DEMO_LOGIN
 if TYPE_CHECKING:
     from interlock.agent.runtime import Runtime
     from interlock.approvals.bootstrap import Approvals
-    from interlock.approvals.review.workflow import ApprovalWorkflow
-    from interlock.approvals.state.decisions import Approver
-    from interlock.approvals.state.night_approvals import ReviewVerdict
+    from interlock.approvals.gate.decisions import Approver
+    from interlock.approvals.gate.review.workflow import ApprovalWorkflow
+    from interlock.approvals.record.night_approvals import ReviewVerdict
     from interlock.core.identity.oidc import Claims
     from interlock.core.identity.people import ResolvedPrincipal
 
@@ -145,7 +145,7 @@ class LocalApprovals:
         return self._authenticate_approver().principal if self._token else resolve_current_user(self._runtime)
 
     def _authenticate_approver(self, hint: str = "use --token-file FILE, or the page") -> Approver:
-        from interlock.approvals.state.decisions import Approver
+        from interlock.approvals.gate.decisions import Approver
 
         if self._runtime.demo:
             return Approver(resolve_current_user(self._runtime), SystemClock().now(), DEMO_LOGIN, "cli")
@@ -199,8 +199,8 @@ def execute_change_interruptibly(approvals: Approvals, id: str) -> None:
 
 
 def _execute_change_unless_claimed(approvals: Approvals, id: str) -> None:
-    from interlock.approvals.policy.checks import RetryLater
-    from interlock.approvals.state.states import TransitionNotAllowed
+    from interlock.approvals.gate.rules.checks import RetryLater
+    from interlock.approvals.gate.states import TransitionNotAllowed
 
     try:
         approvals.execute_approved_change(id)

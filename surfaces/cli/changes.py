@@ -31,7 +31,7 @@ if TYPE_CHECKING:
 
     from interlock.agent.runtime import Runtime
     from interlock.approvals.bootstrap import Approvals
-    from interlock.approvals.client import ChangeClient
+    from interlock.approvals.client.change_client import ChangeClient
     from interlock.core.identity.people import ResolvedPrincipal
 
 EXIT_DONE, EXIT_FAILED, EXIT_REFUSED, EXIT_UNDECIDED = 0, 1, 3, 5
@@ -159,13 +159,13 @@ def format_change_details(change: ChangeDocument, *, is_demo: bool = False) -> I
     if change["state"] == "PROPOSED" and (cap_delay := change.get("cap_delay")):
         yield escape_invisible_chars(f"Even if approved, it must wait: {cap_delay['text']}.", multiline=False)
     if change.get("ending"):
-        from interlock.approvals.state.endings import Ending
+        from interlock.approvals.record.endings import Ending
 
         yield escape_invisible_chars(Ending.model_validate_json(json.dumps(change["ending"])).format_status())
     yield from _format_night_approval(change)
     yield from _format_change_outcome(change.get("outcome"), is_demo=is_demo)
     if follow_up := change.get("follow_up"):
-        from interlock.approvals.state.follow_ups import FollowUp
+        from interlock.approvals.record.follow_ups import FollowUp
         from interlock.core.clock import parse_time
 
         requested_at = parse_time(change["requested_at"])
@@ -263,7 +263,7 @@ def _format_card(change: ChangeDocument) -> str:
     """Return the text of the card with people's names, or '' if there is no card."""
     if not change.get("names") or not change["card"]:
         return str(change.get("text", ""))
-    from interlock.approvals.state.card import parse_stored_card
+    from interlock.approvals.record.card import parse_stored_card
 
     card = parse_stored_card(change["card"])
     requesters = tuple(_format_person(change, requester) for requester in card.requesters)
@@ -273,7 +273,7 @@ def _format_card(change: ChangeDocument) -> str:
 def _format_remaining_approvers(change: ChangeDocument) -> Iterable[str]:
     if not change.get("approvers"):
         return
-    from interlock.approvals.state.remaining_approvers import RemainingApprovers
+    from interlock.approvals.record.remaining_approvers import RemainingApprovers
     from interlock.core.identity.display_names import DisplayNames
 
     approvers = RemainingApprovers.model_validate(change["approvers"])

@@ -11,8 +11,8 @@ from pathlib import Path
 
 import yaml
 
+from interlock.approvals.clusters.edits.manifests import build_edit_manifests, build_starting_section
 from interlock.approvals.edit_settings import NO_EDITS
-from interlock.approvals.edits.manifests import build_edit_manifests, build_starting_section
 from interlock.approvals.settings import ApprovalsSettings
 from interlock.core.errors import BadInput
 from interlock.core.formats.json_view import JsonView

@@ -55,7 +55,7 @@ def request_and_print_offer(
     `is_stored` is false for `--demo --replay`, whose database is gone before another command could show the change.
     """
     from interlock.agent.changes.offers.requests import request_offered_change
-    from interlock.approvals.state.card_findings import format_finding
+    from interlock.approvals.record.card_findings import format_finding
     from interlock.core.identity.display_names import load_display_names
     from interlock.surfaces.change_summary import summarize_request
     from interlock.surfaces.cli.changes import load_change_document, print_new_advice, resolve_current_user

@@ -15,9 +15,9 @@ from pathlib import Path
 from sqlalchemy import select
 
 from interlock.approvals.bootstrap import resolve_signing_key_path
-from interlock.approvals.review.closing import revoke_open_changes
+from interlock.approvals.gate.review.closing import revoke_open_changes
+from interlock.approvals.gate.store import ChangeStore
 from interlock.approvals.settings import ApprovalsSettings
-from interlock.approvals.state.store import ChangeStore
 from interlock.core.audit import AuditLog
 from interlock.core.audit.keys import format_public_key_pem, load_or_create_signing_key
 from interlock.core.audit.review import verify_audit_log

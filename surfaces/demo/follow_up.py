@@ -14,7 +14,7 @@ from interlock.agent.changes.follow_up.jobs import start_change_follow_up
 from interlock.agent.changes.follow_up.recovery import add_sample
 from interlock.agent.changes.follow_up.worker import SEARCH_INTERVAL, FollowUpWorker
 from interlock.agent.changes.offers.symptoms import measure_difference
-from interlock.approvals.state.follow_ups import FollowUpStore, Progress, SymptomToEnd
+from interlock.approvals.record.follow_ups import FollowUpStore, Progress, SymptomToEnd
 from interlock.core.clock import SystemClock
 from interlock.surfaces.demo.alerts import align_alert_with_recording, resolve_recorded_alert
 from interlock.surfaces.demo.folder import DemoFolder
@@ -22,7 +22,7 @@ from interlock.tools.analysis.compare.model import ComparisonReport
 
 if TYPE_CHECKING:
     from interlock.agent.runtime import Runtime
-    from interlock.approvals.state.changes import Change
+    from interlock.approvals.record.changes import Change
     from interlock.core.messaging.work_queue import WorkQueue
 
 NO_RECOVERY_TEXT = (

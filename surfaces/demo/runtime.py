@@ -84,7 +84,7 @@ def open_demo_runtime(
 
 
 def _apply_patch(target: JsonValue, patch: JsonValue) -> JsonValue:
-    from interlock.approvals.framework.patches import apply_json_patch, apply_merge_patch
+    from interlock.approvals.clusters.patches import apply_json_patch, apply_merge_patch
 
     if isinstance(patch, list):
         return apply_json_patch(target, cast("list[dict[str, JsonValue]]", patch))

@@ -12,8 +12,8 @@ from interlock.core.errors import NotServed
 from interlock.surfaces.change_json import CHANGES_OFF_MESSAGE, ENABLE_CHANGES_HINT
 
 if TYPE_CHECKING:
-    from interlock.approvals.client import ChangeClient
-    from interlock.approvals.review.workflow import ApprovalWorkflow
+    from interlock.approvals.client.change_client import ChangeClient
+    from interlock.approvals.gate.review.workflow import ApprovalWorkflow
 
 
 @dataclass(frozen=True)

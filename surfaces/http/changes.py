@@ -17,10 +17,10 @@ from typing import Annotated, Literal
 from fastapi import APIRouter, Query, Request, Response
 from pydantic import BaseModel, ConfigDict, Field, JsonValue
 
-from interlock.approvals.state.changes import Change
-from interlock.approvals.state.decisions import Approver
-from interlock.approvals.state.night_approvals import ReviewVerdict
-from interlock.approvals.state.states import State
+from interlock.approvals.gate.decisions import Approver
+from interlock.approvals.gate.states import State
+from interlock.approvals.record.changes import Change
+from interlock.approvals.record.night_approvals import ReviewVerdict
 from interlock.core.errors import PolicyDenied
 from interlock.surfaces.auth.approver import require_approver
 from interlock.surfaces.auth.authn import Caller

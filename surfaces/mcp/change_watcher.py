@@ -20,7 +20,7 @@ from mcp.server.subscriptions import InMemorySubscriptionBus, ResourceUpdated
 from interlock.core.errors import InterlockError
 
 if TYPE_CHECKING:
-    from interlock.approvals.state.changes import Change
+    from interlock.approvals.record.changes import Change
     from interlock.surfaces.mcp.changes import ChangeClientSource
 
 log = logging.getLogger(__name__)

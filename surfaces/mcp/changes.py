@@ -28,8 +28,8 @@ if TYPE_CHECKING:
     from mcp_types import CallToolResult
 
     from interlock.agent.runtime import Runtime
-    from interlock.approvals.client import ChangeClient
-    from interlock.approvals.state.changes import Change
+    from interlock.approvals.client.change_client import ChangeClient
+    from interlock.approvals.record.changes import Change
     from interlock.surfaces.mcp.caller import McpCaller
     from interlock.surfaces.mcp.reads import RuntimeProvider
     from interlock.surfaces.mcp.workers import ProgressCallback

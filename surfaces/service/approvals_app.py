@@ -20,10 +20,10 @@ from starlette.concurrency import run_in_threadpool
 
 from interlock import __version__
 from interlock.approvals.bootstrap import Approvals, resolve_signing_key_path
+from interlock.approvals.client.presence import HEARTBEAT_SECONDS, write_heartbeat
+from interlock.approvals.record.changes import Change
+from interlock.approvals.record.follow_ups import FollowUpStore, PresentState
 from interlock.approvals.settings import ApprovalsSettings
-from interlock.approvals.state.changes import Change
-from interlock.approvals.state.follow_ups import FollowUpStore, PresentState
-from interlock.approvals.state.presence import HEARTBEAT_SECONDS, write_heartbeat
 from interlock.core.audit import AuditLog
 from interlock.core.clock import SystemClock
 from interlock.core.errors import StoreFailed

@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 from interlock.agent.changes.advice.model import Advice
-from interlock.approvals.state.changes import Change
-from interlock.approvals.state.decisions import Decision
+from interlock.approvals.gate.decisions import Decision
+from interlock.approvals.record.changes import Change
 from interlock.core.text.wording import join_first_names
 from interlock.surfaces.slack.blocks import build_footnote_block, build_text_block
 from interlock.surfaces.slack.rich_text import Block

@@ -20,9 +20,9 @@ from interlock.agent.changes.follow_up.present_state import load_present_state
 from interlock.agent.incidents.settings import AlertsSettings
 from interlock.agent.runtime import Runtime
 from interlock.agent.team.notes.about_change import list_notes_about_change
-from interlock.approvals.client import ChangeClient
-from interlock.approvals.state.card import Card
-from interlock.approvals.state.changes import Change
+from interlock.approvals.client.change_client import ChangeClient
+from interlock.approvals.record.card import Card
+from interlock.approvals.record.changes import Change
 from interlock.core.clock import SystemClock
 from interlock.core.errors import BadInput, PolicyDenied
 from interlock.core.formats.json_view import JsonView

@@ -27,7 +27,7 @@ from interlock.agent.changes.offers.requests import (
 from interlock.agent.incidents.client import IncidentClient
 from interlock.agent.incidents.settings import AlertsSettings
 from interlock.agent.runtime import Runtime
-from interlock.approvals.state.changes import Change, generate_change_id
+from interlock.approvals.record.changes import Change, generate_change_id
 from interlock.core.clock import SystemClock, parse_time
 from interlock.core.errors import ChatAway, InterlockError, NotFound, PolicyDenied, StoreFailed, Unreachable
 from interlock.core.formats.json_view import JsonView

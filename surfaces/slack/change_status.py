@@ -6,10 +6,10 @@ import re
 from collections.abc import Mapping
 
 from interlock.agent.changes.follow_up.job_end import list_started_jobs
-from interlock.approvals.framework.job_endings import GONE_PHRASE, JOB_SENTENCE_START
+from interlock.approvals.clusters.job_endings import GONE_PHRASE, JOB_SENTENCE_START
+from interlock.approvals.record.changes import Change
+from interlock.approvals.record.follow_ups import VERB_BY_REQUEST_OUTCOME, FollowUp
 from interlock.approvals.sequences.request_steps import list_request_steps
-from interlock.approvals.state.changes import Change
-from interlock.approvals.state.follow_ups import VERB_BY_REQUEST_OUTCOME, FollowUp
 from interlock.core.formats.json_view import JsonView
 from interlock.core.text.wording import format_time_of_day, shorten_with_ellipsis
 

@@ -30,9 +30,9 @@ from interlock.agent.incidents.settings import AlertsSettings
 from interlock.agent.runtime import Runtime
 from interlock.agent.team.notes.about_change import list_notes_about_change
 from interlock.agent.team.notes.model import Note
-from interlock.approvals.client import ChangeClient
-from interlock.approvals.state.changes import REPLACEMENT_NOTE_PREFIX, Change
-from interlock.approvals.state.follow_ups import FollowUp, FollowUpStore, PresentState, RequestOutcome, Stage
+from interlock.approvals.client.change_client import ChangeClient
+from interlock.approvals.record.changes import REPLACEMENT_NOTE_PREFIX, Change
+from interlock.approvals.record.follow_ups import FollowUp, FollowUpStore, PresentState, RequestOutcome, Stage
 from interlock.core.clock import SystemClock
 from interlock.core.errors import BadInput, NotFound, PolicyDenied, UnknownName
 from interlock.core.identity import Principal
@@ -112,7 +112,7 @@ _HEADLINE_BY_REQUEST_OUTCOME: Mapping[RequestOutcome, str] = {
 
 
 class SlackChangeNotifier:
-    """A `Notifier` (approvals/notify.py) that posts change updates to Slack threads.
+    """A `Notifier` (approvals/client/notify.py) that posts change updates to Slack threads.
 
     Repeating a notification has no effect.
     """

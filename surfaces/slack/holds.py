@@ -12,9 +12,9 @@ from __future__ import annotations
 from typing import Final
 
 from interlock.agent.runtime import Runtime
-from interlock.approvals.client import ChangeClient
-from interlock.approvals.state.holds import NO_DELIVERY, read_holding_messages
-from interlock.approvals.state.store import ChangeStore
+from interlock.approvals.client.change_client import ChangeClient
+from interlock.approvals.gate.holds import NO_DELIVERY, read_holding_messages
+from interlock.approvals.gate.store import ChangeStore
 from interlock.core.messaging.inbox import Delivery, Inbox
 
 _UNFINISHED_STATES: Final = ("PROPOSED", "APPROVED", "CLAIMED")

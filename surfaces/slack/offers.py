@@ -9,7 +9,7 @@ from interlock.agent.answers.turns import Turn
 from interlock.agent.changes.offers.requests import load_offer, request_offered_change
 from interlock.agent.changes.offers.steps import format_offer_path, format_offer_steps, needs_own_page
 from interlock.agent.runtime import Runtime
-from interlock.approvals.state.changes import Change
+from interlock.approvals.record.changes import Change
 from interlock.core.errors import BadInput
 from interlock.core.identity import Principal
 from interlock.core.text.invisible_chars import escape_invisible_chars

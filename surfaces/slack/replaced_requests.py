@@ -8,8 +8,8 @@ from __future__ import annotations
 from contextlib import suppress
 from datetime import timedelta
 
-from interlock.approvals.client import ChangeClient
-from interlock.approvals.state.changes import Change
+from interlock.approvals.client.change_client import ChangeClient
+from interlock.approvals.record.changes import Change
 from interlock.core.errors import BadInput, NotFound
 
 _MAX_CORRECTION_DELAY = timedelta(minutes=5)

@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING
 from interlock.agent.incidents.settings import AlertsSettings
 from interlock.agent.runtime import Runtime
 from interlock.agent.setup.composition.own_secrets import collect_own_secrets
-from interlock.approvals.notify import ChangeNotifications
+from interlock.approvals.client.notify import ChangeNotifications
 from interlock.core.clock import Clock, SystemClock
 from interlock.core.errors import BadInput
 from interlock.core.identity.last_signins import LastSignIns

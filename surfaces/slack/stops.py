@@ -16,8 +16,8 @@ from interlock.agent.access.visibility.changes import can_all_see_change
 from interlock.agent.changes.offers.requests import require_change_client
 from interlock.agent.incidents.record import list_conversation_changes
 from interlock.agent.runtime import Runtime
-from interlock.approvals.state.changes import Change, generate_change_id
-from interlock.approvals.state.states import TransitionNotAllowed
+from interlock.approvals.gate.states import TransitionNotAllowed
+from interlock.approvals.record.changes import Change, generate_change_id
 from interlock.core.cancellation import Stopped
 from interlock.core.clock import SystemClock
 from interlock.core.errors import PolicyDenied

@@ -9,8 +9,8 @@ from pathlib import Path
 
 import pytest
 
-from interlock.approvals.clusters.previewer import ClusterPreviewer
-from interlock.approvals.execution.mutator import HttpMutator
+from interlock.approvals.gate.execution.mutator import HttpMutator
+from interlock.approvals.gate.previewer import ClusterPreviewer
 from interlock.core.policy.change_rules import STARTING_SWITCHES
 from interlock.core.store import Store, open_default_sqlite_store
 from tests.approvals.tasks.gate import TaskGate

@@ -10,9 +10,9 @@ from typing import Any
 
 import pytest
 
-from interlock.approvals.framework.steps import ActionStep
-from interlock.approvals.state.changes import Change
-from interlock.approvals.state.states import TransitionNotAllowed
+from interlock.approvals.contract.steps import ActionStep
+from interlock.approvals.gate.states import TransitionNotAllowed
+from interlock.approvals.record.changes import Change
 from interlock.core.clock import format_stored_time
 from interlock.core.errors import PolicyDenied
 from interlock.core.store.tables import change

@@ -12,7 +12,7 @@ from langchain_core.messages import BaseMessage
 from evals.scripted import Says, ScriptedModel
 from interlock.agent.answers.events import AnswerEvent
 from interlock.agent.runtime import open_runtime
-from interlock.approvals.state.decisions import Approver
+from interlock.approvals.gate.decisions import Approver
 from interlock.core.errors import PolicyDenied
 from interlock.core.identity import Principal
 from interlock.core.identity.people import ResolvedPrincipal

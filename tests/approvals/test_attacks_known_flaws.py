@@ -11,10 +11,10 @@ from typing import Any
 
 import pytest
 
-from interlock.approvals.policy.checks import RetryLater
-from interlock.approvals.review.workflow import ApprovalWorkflow
-from interlock.approvals.state.decisions import Approver
-from interlock.approvals.state.states import TransitionNotAllowed
+from interlock.approvals.gate.decisions import Approver
+from interlock.approvals.gate.review.workflow import ApprovalWorkflow
+from interlock.approvals.gate.rules.checks import RetryLater
+from interlock.approvals.gate.states import TransitionNotAllowed
 from interlock.core.errors import BadInput, InterlockError, PolicyDenied, UnknownName
 from interlock.core.identity import Principal
 from interlock.core.identity.oidc import Unauthenticated

@@ -17,11 +17,11 @@ from langchain_core.messages import AIMessage, BaseMessage, HumanMessage, ToolMe
 from evals.scripted import Says, ScriptedModel
 from interlock.agent.changes.offers.requests import request_offered_change
 from interlock.agent.runtime import Runtime, open_runtime
-from interlock.approvals.execution.journal import LEASE_DURATION
-from interlock.approvals.execution.recorder import MAX_IN_FLIGHT_TIME
-from interlock.approvals.policy.checks import RetryLater
-from interlock.approvals.state.decisions import DecisionVerdict
-from interlock.approvals.state.states import TransitionNotAllowed
+from interlock.approvals.gate.decisions import DecisionVerdict
+from interlock.approvals.gate.execution.journal import LEASE_DURATION
+from interlock.approvals.gate.execution.recorder import MAX_IN_FLIGHT_TIME
+from interlock.approvals.gate.rules.checks import RetryLater
+from interlock.approvals.gate.states import TransitionNotAllowed
 from interlock.core.errors import BadInput, PolicyDenied, UnknownName
 from interlock.core.identity import Principal
 from interlock.core.settings import Settings

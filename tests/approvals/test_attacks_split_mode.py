@@ -86,10 +86,10 @@ def test_in_one_process_the_same_settings_do_hold_them(tmp_path: Path, repo_root
 def test_no_room_of_the_chat_names_what_decides_or_writes(room: str, repo_root: Path) -> None:
     """The composition root hands them a desk; import-linter keeps the mutator from everybody but the executor."""
     banned = (
-        "approvals.review",
-        "approvals.execution",
-        "approvals.state.decisions",
-        "approvals.clusters.http_writer",
+        "approvals.gate.review",
+        "approvals.gate.execution",
+        "approvals.gate.decisions",
+        "approvals.gate.http_writer",
     )
     for file in (repo_root / room).rglob("*.py"):
         text = file.read_text()

@@ -8,9 +8,9 @@ from pathlib import Path
 
 import pytest
 
+from interlock.approvals.contract.model import ActionArgs
 from interlock.approvals.docgen import render_actions_page
-from interlock.approvals.execution import mutator
-from interlock.approvals.framework.model import ActionArgs
+from interlock.approvals.gate.execution import mutator
 from interlock.approvals.registry import find_action, load_all_actions
 from interlock.core.errors import UnknownName
 
@@ -68,7 +68,7 @@ def test_an_unknown_action_is_refused_with_the_nearest() -> None:
 def test_looking_through_the_catalogue_loads_no_client() -> None:
     program = (
         "import sys\nfrom interlock.approvals.registry import load_all_actions as all_actions\nassert all_actions()\n"
-        f"own = ('interlock.approvals.execution.mutator', 'interlock.approvals.clusters.http_writer', 'interlock.approvals.clusters.previewer')\n"
+        f"own = ('interlock.approvals.gate.execution.mutator', 'interlock.approvals.gate.http_writer', 'interlock.approvals.gate.previewer')\n"
         f"print([m for m in {HEAVY!r} + own if m in sys.modules])"
     )
     done = subprocess.run(

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from interlock.approvals.state.states import TransitionNotAllowed
+from interlock.approvals.gate.states import TransitionNotAllowed
 from interlock.core.errors import PolicyDenied, Unauthenticated
 from tests.support.gate.world import World
 

@@ -4,15 +4,15 @@ from datetime import UTC, datetime
 
 import pytest
 
-from interlock.approvals.clusters.http_writer import HttpClusterWriter
+from interlock.approvals.clusters.edits.manifests import build_edit_manifests
+from interlock.approvals.contract.context import ActionContext
+from interlock.approvals.contract.errors import NotSent
 from interlock.approvals.edit_settings import EditSettings
-from interlock.approvals.edits.manifests import build_edit_manifests
-from interlock.approvals.framework.context import ActionContext
-from interlock.approvals.framework.errors import NotSent
+from interlock.approvals.gate.http_writer import HttpClusterWriter
+from interlock.approvals.record.follow_ups import Progress
+from interlock.approvals.record.remaining_approvers import RemainingApprovers
+from interlock.approvals.record.symptoms import MeasuredSymptom, SymptomProbe, SymptomSample
 from interlock.approvals.registry import find_action
-from interlock.approvals.state.follow_ups import Progress
-from interlock.approvals.state.remaining_approvers import RemainingApprovers
-from interlock.approvals.state.symptoms import MeasuredSymptom, SymptomProbe, SymptomSample
 from interlock.core.connections.endpoint import Endpoint
 from interlock.core.policy.access_bundle import render_access_bundle
 from interlock.core.policy.settings import PolicySettings

@@ -10,8 +10,8 @@ from random import Random
 import pytest
 
 from interlock.agent.setup.doctor.endings import check_ends
-from interlock.approvals.actions.restore_fields import build_return_args
-from interlock.approvals.framework.ownership import find_managing_system
+from interlock.approvals.clusters.actions.restore_fields import build_return_args
+from interlock.approvals.clusters.ownership import find_managing_system
 from interlock.approvals.registry import load_all_actions
 from interlock.core.clusters.gitops_site import GitOpsSite
 from interlock.core.errors import BadInput, PolicyDenied

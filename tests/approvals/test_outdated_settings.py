@@ -6,7 +6,7 @@ import pytest
 import yaml
 
 from interlock.agent.runtime import open_runtime
-from interlock.approvals.state.decisions import Approver
+from interlock.approvals.gate.decisions import Approver
 from interlock.core.identity import Principal
 from interlock.core.settings import load_settings
 from tests.fakes.changing import sections

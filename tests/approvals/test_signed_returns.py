@@ -12,16 +12,16 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 from sqlalchemy import delete, update
 
-from interlock.approvals.actions.restore_fields import build_return_args
+from interlock.approvals.clusters.actions.restore_fields import build_return_args
+from interlock.approvals.contract.errors import NotSent
+from interlock.approvals.contract.writes import Patch, predict_object_after_write
 from interlock.approvals.edit_settings import EditSettings
-from interlock.approvals.execution.preflight import PreflightValidator
-from interlock.approvals.framework.errors import NotSent
-from interlock.approvals.framework.permits import require_permitted_patch
-from interlock.approvals.framework.reversal import build_reversal
-from interlock.approvals.framework.writes import Patch, predict_object_after_write
-from interlock.approvals.policy.checks import ProposalInvalid
-from interlock.approvals.policy.signed_return import load_signed_end, require_signed_return
-from interlock.approvals.state.proposal import ChangeRequest
+from interlock.approvals.gate.execution.preflight import PreflightValidator
+from interlock.approvals.gate.permits import require_permitted_patch
+from interlock.approvals.gate.proposal import ChangeRequest
+from interlock.approvals.gate.reversal import build_reversal
+from interlock.approvals.gate.rules.checks import ProposalInvalid
+from interlock.approvals.gate.rules.signed_return import load_signed_end, require_signed_return
 from interlock.core.authorization import AuthzDecision
 from interlock.core.clusters.object_diff import diff_objects
 from interlock.core.store.tables import change as change_table

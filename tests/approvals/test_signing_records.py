@@ -5,16 +5,16 @@ from types import SimpleNamespace
 
 import pytest
 
-from interlock.approvals.client import ChangeClient
-from interlock.approvals.framework.context import ObservedState
-from interlock.approvals.policy import recent_bounds
-from interlock.approvals.policy.cap_delay import find_cap_delay
-from interlock.approvals.policy.checks import RetryLater
+from interlock.approvals.client.cap_delay import find_cap_delay
+from interlock.approvals.client.change_client import ChangeClient
+from interlock.approvals.contract.context import ObservedState
+from interlock.approvals.gate.review.workflow import ApprovalWorkflow
+from interlock.approvals.gate.rules import recent_bounds
+from interlock.approvals.gate.rules.checks import RetryLater
+from interlock.approvals.record.card import format_quorum_rule
 from interlock.approvals.registry import find_action
-from interlock.approvals.review.workflow import ApprovalWorkflow
 from interlock.approvals.sequences.arguments import parse_steps
 from interlock.approvals.sequences.pod_replacement import add_pod_replacements
-from interlock.approvals.state.card import format_quorum_rule
 from interlock.core.clusters.object_diff import PROPOSAL_ANNOTATION
 from interlock.core.clusters.objects import KubeObject
 from interlock.core.errors import BadInput, PolicyDenied

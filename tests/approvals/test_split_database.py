@@ -10,8 +10,8 @@ import pytest
 from sqlalchemy import create_engine, insert, text, update
 from sqlalchemy.exc import ProgrammingError
 
-from interlock.approvals.policy.checks import RetryLater
-from interlock.approvals.state.withdrawals import record_withdrawal
+from interlock.approvals.gate.rules.checks import RetryLater
+from interlock.approvals.record.withdrawals import record_withdrawal
 from interlock.core.messaging.chat_threads import Thread
 from interlock.core.messaging.inbox import Inbox, NewDelivery
 from interlock.core.messaging.thread_store import ThreadStore

@@ -40,7 +40,7 @@ def attributes(repo_root: Path) -> set[str]:
         for name in re.findall(r"(?<=[\w)\]])\.(\w+)", path.read_text(encoding="utf-8"))
     }
     # The admission policy reads some settings as CEL variables.
-    admission_policy = (repo_root / "approvals/edits/admission.yaml").read_text()
+    admission_policy = (repo_root / "approvals/clusters/edits/admission.yaml").read_text()
     attributes.update(re.findall(r"variables\.(\w+)", admission_policy))
     return attributes
 

@@ -13,7 +13,7 @@ import pytest
 
 from interlock.agent.answers.stored import parse_stored_answer
 from interlock.approvals.bootstrap import Approvals, open_approval_services
-from interlock.approvals.state.decisions import Signer
+from interlock.approvals.gate.decisions import Signer
 from interlock.core.audit.factory import open_audit_log
 from interlock.core.audit.keys import load_or_create_signing_key
 from interlock.core.clock import FixedClock

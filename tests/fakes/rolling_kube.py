@@ -3,7 +3,7 @@
 import copy
 import json
 
-from interlock.approvals.framework.patches import apply_json_patch, apply_merge_patch
+from interlock.approvals.clusters.patches import apply_json_patch, apply_merge_patch
 from tests.fakes.http_service import Reply
 from tests.fakes.watched_kube import PATH_PATTERN, WatchedKube, format_now
 

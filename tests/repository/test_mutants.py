@@ -123,7 +123,7 @@ def test_a_removed_filter_is_reported_at_its_own_line():
 @pytest.mark.matrix
 def test_the_proof_runs_with_the_current_test_plugins(repo_root: Path) -> None:
     program = "from evals.prove.mutation.proof import main; raise SystemExit(main())"
-    module = "interlock.approvals.policy.source_readers"
+    module = "interlock.approvals.gate.rules.source_readers"
     process = subprocess.run(
         [sys.executable, "-c", program, "--only", module],
         cwd=repo_root,

@@ -1,7 +1,6 @@
-"""The auditor's page names files that exist, and the same ones as the import contract."""
+"""The auditor's page names files that exist, and those that decide are in the gate."""
 
 import re
-from configparser import ConfigParser
 
 PAGE = "docs/concepts/trusted-core.md"
 
@@ -12,10 +11,8 @@ def test_every_path_on_the_page_exists(repo_root):
     assert [path for path in paths if not (repo_root / path).is_file()] == []
 
 
-def test_the_page_and_the_contract_name_the_same_files(repo_root):
-    contracts = ConfigParser()
-    contracts.read(repo_root / ".importlinter")
-    modules = contracts["importlinter:contract:trusted-core"]["source_modules"].split()
+def test_the_files_that_decide_are_in_the_gate(repo_root):
     section = (repo_root / PAGE).read_text().split("\n## ")[1]
-    paths = re.findall(r"(?m)^\| `([\w/]+)\.py`", section)
-    assert {"interlock." + path.replace("/", ".") for path in paths} == set(modules)
+    paths = re.findall(r"(?m)^\| `([\w/]+\.py)`", section)
+    assert paths
+    assert [path for path in paths if not path.startswith("approvals/gate/")] == []

@@ -7,8 +7,8 @@ from pathlib import Path
 
 import yaml
 
+from interlock.approvals.clusters.field_merge import compute_fields
 from interlock.approvals.edit_settings import STARTING_KINDS
-from interlock.approvals.framework.field_merge import compute_fields
 from interlock.approvals.settings import ApprovalsSettings
 from interlock.core.clusters.discovery import ResourceType
 from interlock.core.store import open_default_sqlite_store

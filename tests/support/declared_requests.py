@@ -10,7 +10,7 @@ from typing import Any
 import pytest
 
 from interlock.agent.runtime import Runtime, open_runtime
-from interlock.approvals.state.decisions import Approver
+from interlock.approvals.gate.decisions import Approver
 from interlock.core.clock import SystemClock
 from interlock.core.identity import Principal
 from interlock.core.identity.people import ResolvedPrincipal

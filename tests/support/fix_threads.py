@@ -16,10 +16,10 @@ import pytest
 from interlock.agent.changes.follow_up.jobs import start_change_follow_up
 from interlock.agent.intake.alerts.alert import Alert
 from interlock.agent.runtime import Runtime
-from interlock.approvals.state.changes import Change
-from interlock.approvals.state.follow_ups import SymptomToEnd
-from interlock.approvals.state.store import ChangeStore
-from interlock.approvals.state.symptoms import MeasuredSymptom, SymptomProbe, SymptomSample
+from interlock.approvals.gate.store import ChangeStore
+from interlock.approvals.record.changes import Change
+from interlock.approvals.record.follow_ups import SymptomToEnd
+from interlock.approvals.record.symptoms import MeasuredSymptom, SymptomProbe, SymptomSample
 from interlock.core.clock import FixedClock
 from interlock.core.identity import Principal
 from interlock.replay.manifest import Replay

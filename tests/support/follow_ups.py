@@ -8,9 +8,9 @@ from typing import Any
 
 from interlock.agent.changes.follow_up.worker import FollowUpWorker
 from interlock.agent.runtime import Runtime
-from interlock.approvals.state.changes import Change
-from interlock.approvals.state.follow_ups import SymptomToEnd
-from interlock.approvals.state.store import ChangeStore
+from interlock.approvals.gate.store import ChangeStore
+from interlock.approvals.record.changes import Change
+from interlock.approvals.record.follow_ups import SymptomToEnd
 from interlock.core.clock import FixedClock, SystemClock
 from tests.fakes.changing import BO
 

@@ -17,7 +17,7 @@ from interlock.agent.incidents.client import IncidentClient
 from interlock.agent.incidents.jobs import POST_JOB_KIND
 from interlock.agent.runtime import open_runtime
 from interlock.agent.turn.addressee import ADDRESSEE_PROMPT
-from interlock.approvals.state.decisions import Approver
+from interlock.approvals.gate.decisions import Approver
 from interlock.core.clock import SystemClock
 from interlock.core.identity import Principal
 from interlock.core.identity.last_signins import LastSignIns

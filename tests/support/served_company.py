@@ -16,7 +16,7 @@ from sqlalchemy import select
 from evals.scripted import ScriptedModel
 from interlock.agent.changes.follow_up.jobs import start_change_follow_up
 from interlock.agent.runtime import open_runtime
-from interlock.approvals.state.decisions import Approver
+from interlock.approvals.gate.decisions import Approver
 from interlock.core.clock import SystemClock, format_stored_time
 from interlock.core.identity import Principal
 from interlock.core.identity.last_signins import LastSignIns

@@ -11,7 +11,7 @@ from typing import Any
 from starlette.testclient import TestClient
 
 from interlock.approvals.bootstrap import Approvals, open_approval_services
-from interlock.approvals.state.states import TransitionNotAllowed
+from interlock.approvals.gate.states import TransitionNotAllowed
 from interlock.core.audit import AuditLog
 from interlock.core.clock import SystemClock
 from interlock.core.redaction import Redactor

@@ -12,8 +12,8 @@ from mcp import Client
 from evals.team.notes import ask_and_confirm
 from interlock.agent.incidents.client import IncidentClient
 from interlock.agent.intake.alerts.alert import extract_alerts
-from interlock.approvals.state.decisions import Approver
-from interlock.approvals.state.follow_ups import FollowUpStore, Progress
+from interlock.approvals.gate.decisions import Approver
+from interlock.approvals.record.follow_ups import FollowUpStore, Progress
 from interlock.core.clock import SystemClock
 from interlock.core.identity import Principal
 from interlock.core.identity.people import ResolvedPrincipal

@@ -8,9 +8,9 @@ from typing import get_args
 
 import pytest
 
-from interlock.approvals.state.card_findings import format_finding, merge_equal_findings
-from interlock.approvals.state.follow_ups import PresentState
-from interlock.approvals.state.states import State
+from interlock.approvals.gate.states import State
+from interlock.approvals.record.card_findings import format_finding, merge_equal_findings
+from interlock.approvals.record.follow_ups import PresentState
 from interlock.core.identity.display_names import DisplayNames
 from interlock.surfaces.change_differences import drop_repeated_names, parse_card_differences
 from interlock.surfaces.change_summary import describe_requested_action, format_request_lines

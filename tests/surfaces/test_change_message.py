@@ -9,12 +9,12 @@ from hypothesis import assume, given, settings
 from hypothesis import strategies as st
 
 from interlock.agent.team.notes.model import Note
-from interlock.approvals.edits.content import build_readable_diff
-from interlock.approvals.edits.manifests import build_starting_section
+from interlock.approvals.clusters.edits.content import build_readable_diff
+from interlock.approvals.clusters.edits.manifests import build_starting_section
+from interlock.approvals.record.card import parse_stored_card
+from interlock.approvals.record.card_findings import redact_findings
+from interlock.approvals.record.masked_diff import render_diff_lines
 from interlock.approvals.settings import ApprovalsSettings
-from interlock.approvals.state.card import parse_stored_card
-from interlock.approvals.state.card_findings import redact_findings
-from interlock.approvals.state.masked_diff import render_diff_lines
 from interlock.core.assessment.model import ChangeFinding
 from interlock.core.clusters.discovery import ResourceType
 from interlock.core.clusters.object_diff import diff_objects

@@ -9,10 +9,10 @@ from collections.abc import Iterator
 from datetime import datetime
 from typing import TYPE_CHECKING
 
-from interlock.approvals.reader import build_displayable_change
+from interlock.approvals.gate.proposal import parse_stored_request
+from interlock.approvals.gate.store import ChangeRow, ChangeStore
+from interlock.approvals.record.reader import build_displayable_change
 from interlock.approvals.registry import find_action
-from interlock.approvals.state.proposal import parse_stored_request
-from interlock.approvals.state.store import ChangeRow, ChangeStore
 from interlock.core.clock import SystemClock, parse_time
 from interlock.core.errors import BadInput, UnknownName
 from interlock.tools.analysis.changes.timeline import SignedChange

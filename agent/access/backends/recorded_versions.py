@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 
-from interlock.approvals.framework.model import Target
+from interlock.approvals.contract.model import Target
 from interlock.core.clusters.reader import ClusterReads
 from interlock.core.errors import NotFound
 from interlock.core.history.versions import ObjectVersion

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from interlock.approvals.framework.repositories import matches_repository_name
+from interlock.approvals.pull_requests.repositories import matches_repository_name
 from interlock.approvals.settings import ApprovalsSettings
 from interlock.core.policy.source_access import SourceAccess, SourceFiles, SourcesByRepository
 from interlock.index.git.forge_links import find_local_clone

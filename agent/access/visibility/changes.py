@@ -24,7 +24,7 @@ from interlock.core.evidence.provenance import CallRecord
 from interlock.core.identity import Principal
 
 if TYPE_CHECKING:
-    from interlock.approvals.state.changes import Change
+    from interlock.approvals.record.changes import Change
 
 _MAX_TURNS = 200
 
@@ -43,7 +43,7 @@ def can_all_see_change(
     runtime: ChangeVisibilityServices, readers: Sequence[Principal], change: Change
 ) -> bool:
     """Return whether all may read the change's namespace and, for a draft, its repository and its answers."""
-    from interlock.approvals.policy.change_readers import can_read_namespaces  # Most questions see no change.
+    from interlock.approvals.client.change_readers import can_read_namespaces  # Most questions see no change.
 
     # A chat shows a change to nobody whom its page would refuse.
     if not all(

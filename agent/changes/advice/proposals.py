@@ -29,8 +29,8 @@ from interlock.tools.iac.drafts.report import DRAFT_TOOL
 from interlock.tools.summaries import load_tool_summaries
 
 if TYPE_CHECKING:
-    from interlock.approvals.state.card import Card
-    from interlock.approvals.state.changes import Change
+    from interlock.approvals.record.card import Card
+    from interlock.approvals.record.changes import Change
 
 _QUESTION = "What will this proposal break? It has not run: your tools show the state before it."
 _UNUSED_TOOLS = frozenset({DRAFT_TOOL, "iac_review", "terraform_plan"})

@@ -23,7 +23,7 @@ from interlock.core.formats.json_view import JsonView
 from interlock.core.identity import Principal
 
 if TYPE_CHECKING:
-    from interlock.approvals.state.changes import Change
+    from interlock.approvals.record.changes import Change
 
 ADVICE_KEY_PREFIX = "advice:"
 _SURROUNDINGS_KEY_PREFIX = "surroundings:"

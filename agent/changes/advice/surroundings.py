@@ -23,7 +23,7 @@ from interlock.tools.iac.repositories.iac_read import ReadReport
 from interlock.tools.knowledge.library import KnowledgeBase
 
 if TYPE_CHECKING:
-    from interlock.approvals.state.changes import Change
+    from interlock.approvals.record.changes import Change
 
 _MAX_READS = 12
 _Read = Callable[[str, Mapping[str, JsonValue]], Evidence]

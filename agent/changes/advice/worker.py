@@ -17,7 +17,7 @@ from sqlalchemy import literal, select
 from interlock.agent.changes.advice.model import Advice
 from interlock.agent.changes.advice.proposals import AdviceServices, advise_on_proposal
 from interlock.agent.changes.advice.stored import ADVICE_KEY_PREFIX, has_stored_advice, store_advice
-from interlock.approvals.state.follow_ups import FollowUpStore
+from interlock.approvals.record.follow_ups import FollowUpStore
 from interlock.core.errors import Unreachable
 from interlock.core.messaging.events import ProposalEvent
 from interlock.core.messaging.leased_jobs import Job, JobKind, JobQueue
@@ -25,8 +25,8 @@ from interlock.core.store import tables
 from interlock.core.store.conversations import generate_conversation_id
 
 if TYPE_CHECKING:
-    from interlock.approvals.client import ChangeClient
-    from interlock.approvals.state.changes import Change
+    from interlock.approvals.client.change_client import ChangeClient
+    from interlock.approvals.record.changes import Change
     from interlock.core.clock import Clock
     from interlock.core.identity import Principal
     from interlock.core.messaging.work_queue import WorkQueue

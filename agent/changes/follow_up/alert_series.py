@@ -12,7 +12,7 @@ from datetime import timedelta
 
 from interlock.agent.changes.follow_up.series import is_replica_label
 from interlock.agent.incidents.incident import IncidentAlert
-from interlock.approvals.state.symptoms import MeasuredSymptom, SymptomProbe, SymptomSample
+from interlock.approvals.record.symptoms import MeasuredSymptom, SymptomProbe, SymptomSample
 from interlock.core.clock import format_time
 from interlock.core.errors import BadInput
 from interlock.core.formats.json_view import view_json

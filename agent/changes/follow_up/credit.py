@@ -39,10 +39,10 @@ from interlock.core.text.wording import format_time_of_day
 
 if TYPE_CHECKING:
     from interlock.agent.changes.follow_up.thread_fix import ThreadChanges
-    from interlock.approvals.client import ChangeClient
-    from interlock.approvals.state.changes import Change
-    from interlock.approvals.state.follow_ups import Progress, SymptomToEnd
-    from interlock.approvals.state.symptoms import MeasuredSymptom
+    from interlock.approvals.client.change_client import ChangeClient
+    from interlock.approvals.record.changes import Change
+    from interlock.approvals.record.follow_ups import Progress, SymptomToEnd
+    from interlock.approvals.record.symptoms import MeasuredSymptom
     from interlock.core.identity import Principal
     from interlock.tools.registry import ToolRunner
 

@@ -14,10 +14,10 @@ from interlock.agent.access.backends.request_reads import (
     compute_source_address_digest,
     open_request_source,
 )
-from interlock.approvals.actions.run_task import RunTaskArgs
+from interlock.approvals.record.changes import Change
+from interlock.approvals.record.follow_ups import VERB_BY_REQUEST_OUTCOME, Progress, RequestOutcome, Stage
 from interlock.approvals.settings import ApprovalsSettings
-from interlock.approvals.state.changes import Change
-from interlock.approvals.state.follow_ups import VERB_BY_REQUEST_OUTCOME, Progress, RequestOutcome, Stage
+from interlock.approvals.tasks.actions.run_task import RunTaskArgs
 from interlock.approvals.tasks.requests.bound_request import BoundRequest, OutcomeReading
 from interlock.core.errors import InterlockError, suppress_read_errors
 from interlock.core.identity import Principal

@@ -11,7 +11,7 @@ from dataclasses import dataclass
 from functools import cache
 from typing import TYPE_CHECKING
 
-from interlock.approvals.framework.repositories import matches_repository_name
+from interlock.approvals.pull_requests.repositories import matches_repository_name
 from interlock.core.clusters.directory import ClusterDirectory
 from interlock.core.clusters.flux_sources import (
     ARTIFACT_KIND,
@@ -35,8 +35,8 @@ from interlock.tools.iac.rendering.kubernetes.deliveries import (
 )
 
 if TYPE_CHECKING:
-    from interlock.approvals.framework.repositories import PullRequest
-    from interlock.approvals.state.changes import Change
+    from interlock.approvals.pull_requests.repositories import PullRequest
+    from interlock.approvals.record.changes import Change
     from interlock.core.clusters.objects import KubeObject
     from interlock.core.clusters.reader import ClusterReads
     from interlock.core.drafts.preview import ChangePreview

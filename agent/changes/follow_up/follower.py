@@ -68,8 +68,8 @@ from interlock.agent.changes.follow_up.thread_fix import (
 )
 from interlock.agent.changes.follow_up.traffic import describe_missing_traffic
 from interlock.agent.incidents.store import IncidentStore
+from interlock.approvals.record.follow_ups import FollowUpStore, PresentState, Progress, SymptomToEnd
 from interlock.approvals.settings import ApprovalsSettings
-from interlock.approvals.state.follow_ups import FollowUpStore, PresentState, Progress, SymptomToEnd
 from interlock.core.errors import suppress_read_errors
 from interlock.core.identity import Principal, PrincipalKind
 from interlock.core.identity.last_signins import LastSignIns
@@ -77,9 +77,9 @@ from interlock.core.policy.active_policy import build_scim_directory
 
 if TYPE_CHECKING:
     from interlock.agent.changes.follow_up.second_look import RecoveryServices
-    from interlock.approvals.client import ChangeClient
-    from interlock.approvals.state.changes import Change
-    from interlock.approvals.state.symptoms import MeasuredSymptom
+    from interlock.approvals.client.change_client import ChangeClient
+    from interlock.approvals.record.changes import Change
+    from interlock.approvals.record.symptoms import MeasuredSymptom
     from interlock.core.clock import Clock
     from interlock.core.evidence.model import Evidence
     from interlock.tools.registry import ToolRunner

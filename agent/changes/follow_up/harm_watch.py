@@ -15,7 +15,7 @@ from interlock.agent.changes.follow_up.thread_fix import (
     list_step_targets,
     overwrites_change,
 )
-from interlock.approvals.state.follow_ups import Progress
+from interlock.approvals.record.follow_ups import Progress
 
 _QUIET_END = (
     "The watch has ended. The pods that run now show no new failure; I did not measure their requests."

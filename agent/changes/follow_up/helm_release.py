@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from pydantic import JsonValue
 
+from interlock.approvals.record.changes import Change
 from interlock.approvals.sequences.request_steps import list_request_steps
 from interlock.approvals.settings import ApprovalsSettings
-from interlock.approvals.state.changes import Change
 from interlock.approvals.tasks.settings import HELM_ROLLBACK
 from interlock.core.clusters.objects import KubeObject, ObjectRef
 from interlock.core.formats.json_view import JsonView, view_json

@@ -26,7 +26,7 @@ from interlock.agent.incidents.intake import format_incident_title
 from interlock.agent.incidents.jobs import INCIDENT_JOB_KIND
 from interlock.agent.incidents.settings import AlertsSettings
 from interlock.agent.incidents.store import IncidentStore
-from interlock.approvals.state.changes import Change
+from interlock.approvals.record.changes import Change
 from interlock.core.clusters.objects import ObjectRef
 from interlock.core.identity import Principal
 from interlock.core.messaging.leased_jobs import JobQueue

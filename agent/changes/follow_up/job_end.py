@@ -12,12 +12,12 @@ from datetime import datetime
 from pydantic import JsonValue
 
 from interlock.agent.investigation.calls import ToolCaller
-from interlock.approvals.framework.job_endings import JobEnding, find_job_ending, judge_job_events
-from interlock.approvals.framework.writes import Create
+from interlock.approvals.clusters.job_endings import JobEnding, find_job_ending, judge_job_events
+from interlock.approvals.contract.writes import Create
+from interlock.approvals.record.changes import Change
+from interlock.approvals.record.follow_ups import Progress, RequestOutcome, Stage
 from interlock.approvals.sequences.arguments import SEQUENCE_ACTION
 from interlock.approvals.sequences.request_steps import list_request_steps
-from interlock.approvals.state.changes import Change
-from interlock.approvals.state.follow_ups import Progress, RequestOutcome, Stage
 from interlock.core.clusters.objects import KubeObject, ObjectRef
 from interlock.core.errors import Forbidden, InterlockError, NotFound, NotServed, PolicyDenied, StoreFailed
 from interlock.core.formats.canonical_json import Digest, compute_json_digest

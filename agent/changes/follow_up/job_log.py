@@ -17,8 +17,8 @@ from interlock.core.text.wording import shorten_with_ellipsis
 
 if TYPE_CHECKING:
     from interlock.agent.changes.follow_up.second_look import RecoveryServices
-    from interlock.approvals.state.changes import Change
-    from interlock.approvals.state.follow_ups import Progress
+    from interlock.approvals.record.changes import Change
+    from interlock.approvals.record.follow_ups import Progress
     from interlock.core.evidence.model import Evidence
     from interlock.core.identity import Principal
 

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from interlock.approvals.state.follow_ups import FollowUpStore, SymptomToEnd
+from interlock.approvals.record.follow_ups import FollowUpStore, SymptomToEnd
 from interlock.core.clock import Clock, SystemClock
 from interlock.core.messaging.leased_jobs import JobQueue
 from interlock.core.store import Store

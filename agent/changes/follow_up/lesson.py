@@ -18,7 +18,7 @@ from interlock.agent.changes.follow_up.symptom import is_same_fault
 from interlock.agent.intake.note_request import NoteRequest
 from interlock.agent.team.notes.model import MAX_SUBJECT_LENGTH, MAX_TEXT_LENGTH
 from interlock.agent.team.notes.proposal import build_note_proposal
-from interlock.approvals.state.follow_ups import FollowUpStore, SymptomToEnd
+from interlock.approvals.record.follow_ups import FollowUpStore, SymptomToEnd
 from interlock.core.clock import SystemClock
 from interlock.core.clusters.read_tracking import ObjectNames
 from interlock.core.errors import BadInput, Forbidden
@@ -26,7 +26,7 @@ from interlock.core.text.wording import shorten_with_ellipsis
 
 if TYPE_CHECKING:
     from interlock.agent.team.feedback import FeedbackServices
-    from interlock.approvals.state.changes import Change
+    from interlock.approvals.record.changes import Change
     from interlock.core.evidence.model import Evidence
     from interlock.core.identity import Principal
 

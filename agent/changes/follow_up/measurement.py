@@ -9,7 +9,7 @@ from math import isfinite
 from pydantic import JsonValue
 
 from interlock.agent.investigation.calls import ToolCaller
-from interlock.approvals.state.symptoms import MeasuredSymptom, SymptomProbe, SymptomSample
+from interlock.approvals.record.symptoms import MeasuredSymptom, SymptomProbe, SymptomSample
 from interlock.core.clock import format_time
 from interlock.core.errors import BadInput, NotFound, UnknownName, Unreachable
 from interlock.core.evidence.good_news import Unproven, conclude_good_news

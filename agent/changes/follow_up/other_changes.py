@@ -16,8 +16,8 @@ from typing import TYPE_CHECKING
 
 from interlock.agent.changes.follow_up.symptom import list_affected_objects
 from interlock.agent.changes.follow_up.thread_fix import list_step_targets
-from interlock.approvals.framework.permits import RESTARTED_AT_ANNOTATION
-from interlock.approvals.framework.writers import FIELD_MANAGER
+from interlock.approvals.contract.writers import FIELD_MANAGER
+from interlock.approvals.gate.permits import RESTARTED_AT_ANNOTATION
 from interlock.core.clock import parse_time
 from interlock.core.clusters.objects import ObjectRef
 from interlock.core.errors import Forbidden, PolicyDenied, Unreachable
@@ -28,8 +28,8 @@ from interlock.tools.analysis.dependencies.tool import DependencyReport
 from interlock.tools.registry import ToolRunner
 
 if TYPE_CHECKING:
-    from interlock.approvals.client import ChangeClient
-    from interlock.approvals.state.changes import Change as ApprovedChange
+    from interlock.approvals.client.change_client import ChangeClient
+    from interlock.approvals.record.changes import Change as ApprovedChange
     from interlock.core.identity import Principal
 
 CLOCK_TOLERANCE = timedelta(seconds=2)

@@ -9,7 +9,7 @@ from dataclasses import dataclass
 from datetime import datetime, timedelta
 
 from interlock.agent.changes.follow_up.symptom import SymptomObservation
-from interlock.approvals.state.follow_ups import Progress, Stage
+from interlock.approvals.record.follow_ups import Progress, Stage
 from interlock.core.text.wording import (
     capitalize_sentence,
     format_duration,

@@ -10,10 +10,10 @@ from datetime import datetime
 
 from interlock.agent.changes.follow_up.job_end import list_started_jobs
 from interlock.agent.investigation.names import parse_object_ref
+from interlock.approvals.record.changes import Change
+from interlock.approvals.record.follow_ups import Progress, SymptomToEnd
+from interlock.approvals.record.symptoms import MeasuredSymptom
 from interlock.approvals.sequences.request_steps import list_request_steps
-from interlock.approvals.state.changes import Change
-from interlock.approvals.state.follow_ups import Progress, SymptomToEnd
-from interlock.approvals.state.symptoms import MeasuredSymptom
 from interlock.tools.analysis.diagnose.problem import Problem, Symptom
 
 _JOB_KINDS = ("Job", "CronJob")

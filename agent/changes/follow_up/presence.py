@@ -10,8 +10,8 @@ from datetime import datetime, timedelta
 from interlock.agent.changes.follow_up.outcome import ENDED_BEFORE_CHANGE, NO_DOUBT, Doubt
 from interlock.agent.changes.follow_up.recovery import had_ended_before_change
 from interlock.agent.changes.follow_up.symptom import SymptomObservation, check_symptom
-from interlock.approvals.state.changes import Change
-from interlock.approvals.state.follow_ups import Progress, SymptomToEnd
+from interlock.approvals.record.changes import Change
+from interlock.approvals.record.follow_ups import Progress, SymptomToEnd
 from interlock.core.clock import Clock
 from interlock.tools.analysis.diagnose.problem import Symptom
 from interlock.tools.registry import ToolRunner

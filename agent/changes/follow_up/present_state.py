@@ -15,9 +15,9 @@ from interlock.agent.answers.stored import parse_stored_answer
 from interlock.agent.changes.follow_up.measurement import describe_value
 from interlock.agent.changes.follow_up.report import ReportServices
 from interlock.agent.changes.follow_up.series import has_series_recovered
-from interlock.approvals.state.changes import Change
-from interlock.approvals.state.follow_ups import FollowUpStore, PresentState, Progress
-from interlock.approvals.state.symptoms import MeasuredSymptom, SymptomProbe
+from interlock.approvals.record.changes import Change
+from interlock.approvals.record.follow_ups import FollowUpStore, PresentState, Progress
+from interlock.approvals.record.symptoms import MeasuredSymptom, SymptomProbe
 from interlock.core.clock import SystemClock
 from interlock.core.clusters.read_tracking import ObjectNames
 from interlock.core.evidence.model import Evidence

@@ -18,9 +18,9 @@ from interlock.agent.access.interfaces import CallsTools, HasPolicy, HasReposito
 from interlock.agent.answers.offers import unwrap_pull_request_action
 from interlock.agent.changes.follow_up.draft_sync import list_affected_applications, list_commits_since_merge
 from interlock.agent.changes.follow_up.pull_request_checks import iter_plan_results, read_ci_result
-from interlock.approvals.edits.arguments import get_kind_name
-from interlock.approvals.framework.ownership import find_gitops_owner_in_metadata
-from interlock.approvals.state.follow_ups import Progress
+from interlock.approvals.clusters.edits.arguments import get_kind_name
+from interlock.approvals.clusters.ownership import find_gitops_owner_in_metadata
+from interlock.approvals.record.follow_ups import Progress
 from interlock.core.clusters.objects import KubeObject, ObjectRef
 from interlock.core.clusters.quantities import is_same_quantity
 from interlock.core.errors import InterlockError, StoreFailed, suppress_read_errors
@@ -31,8 +31,8 @@ from interlock.tools.sources.platforms.forge import Forge
 from interlock.tools.sources.platforms.shapes import PullRequest
 
 if TYPE_CHECKING:
-    from interlock.approvals.framework.repositories import PullRequest as OpenedPull
-    from interlock.approvals.state.changes import Change
+    from interlock.approvals.pull_requests.repositories import PullRequest as OpenedPull
+    from interlock.approvals.record.changes import Change
     from interlock.core.drafts.preview import ChangePreview
     from interlock.core.identity import Principal
     from interlock.tools.registry import ToolRunner

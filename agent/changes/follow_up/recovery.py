@@ -6,8 +6,8 @@ from datetime import datetime, timedelta
 
 from interlock.agent.changes.follow_up.measurement import read_probe
 from interlock.agent.changes.follow_up.symptom import SymptomObservation
-from interlock.approvals.state.follow_ups import Progress
-from interlock.approvals.state.symptoms import MeasuredSymptom, SymptomSample
+from interlock.approvals.record.follow_ups import Progress
+from interlock.approvals.record.symptoms import MeasuredSymptom, SymptomSample
 from interlock.core.errors import InterlockError, StoreFailed
 from interlock.core.evidence.gaps import capture_gaps
 from interlock.core.evidence.good_news import Unproven, conclude_good_news

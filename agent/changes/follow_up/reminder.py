@@ -5,7 +5,7 @@ from __future__ import annotations
 from calendar import SATURDAY
 from datetime import datetime, timedelta
 
-from interlock.approvals.state.changes import Change
+from interlock.approvals.record.changes import Change
 
 _SHORT_LEAD_TIME = timedelta(minutes=10)
 _LAST_DAY_LEAD_TIME = timedelta(hours=2)

@@ -12,7 +12,7 @@ from pydantic import JsonValue
 
 from interlock.agent.changes.follow_up.other_changes import CLOCK_TOLERANCE, Execution
 from interlock.agent.investigation.names import parse_object_ref
-from interlock.approvals.state.follow_ups import SymptomToEnd
+from interlock.approvals.record.follow_ups import SymptomToEnd
 from interlock.core.clock import parse_time
 from interlock.core.clusters.objects import ObjectRef
 from interlock.tools.analysis.changes.model import Change

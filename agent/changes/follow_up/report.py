@@ -29,9 +29,9 @@ from interlock.core.text.wording import capitalize_sentence
 
 if TYPE_CHECKING:
     from interlock.agent.changes.follow_up.series import SymptomSeries
-    from interlock.approvals.state.changes import Change
-    from interlock.approvals.state.follow_ups import Progress
-    from interlock.approvals.state.symptoms import MeasuredSymptom
+    from interlock.approvals.record.changes import Change
+    from interlock.approvals.record.follow_ups import Progress
+    from interlock.approvals.record.symptoms import MeasuredSymptom
     from interlock.core.evidence.model import Evidence
     from interlock.core.identity import Principal
 

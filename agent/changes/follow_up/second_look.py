@@ -23,7 +23,7 @@ from interlock.core.messaging.thread_store import ThreadStore
 
 if TYPE_CHECKING:
     from interlock.agent.answers.events import TurnEvent
-    from interlock.approvals.state.changes import Change
+    from interlock.approvals.record.changes import Change
     from interlock.core.identity import Principal
 
 SECOND_LOOK_JOB_KIND = "second-look"

@@ -20,7 +20,7 @@ from pydantic import JsonValue
 from interlock.agent.changes.follow_up.measurement import describe_bound, format_probe_value
 from interlock.agent.changes.follow_up.outcome import ALREADY_ENDING, NO_DOUBT, Doubt, SymptomTimeouts
 from interlock.agent.changes.follow_up.symptom import SymptomObservation
-from interlock.approvals.state.symptoms import MeasuredSymptom, SymptomProbe, SymptomSample
+from interlock.approvals.record.symptoms import MeasuredSymptom, SymptomProbe, SymptomSample
 from interlock.core.clock import format_time
 from interlock.core.errors import InterlockError, StoreFailed
 from interlock.core.evidence.good_news import Unproven, conclude_good_news

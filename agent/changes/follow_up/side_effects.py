@@ -21,8 +21,8 @@ from interlock.agent.changes.follow_up.symptom import (
     mask_name_outside_namespace,
 )
 from interlock.agent.changes.follow_up.thread_fix import list_step_targets
+from interlock.approvals.record.changes import Change
 from interlock.approvals.settings import ApprovalsSettings
-from interlock.approvals.state.changes import Change
 from interlock.core.clock import parse_time
 from interlock.core.clusters.objects import ObjectRef
 from interlock.core.errors import InterlockError, NotFound, StoreFailed, suppress_read_errors

@@ -11,8 +11,8 @@ from collections.abc import Sequence
 from interlock.agent.changes.follow_up.outcome import NO_DOUBT, Doubt
 from interlock.agent.changes.follow_up.symptom import mask_name_outside_namespace
 from interlock.agent.investigation.names import parse_object_ref
-from interlock.approvals.state.follow_ups import SymptomToEnd
-from interlock.approvals.state.symptoms import SymptomProbe
+from interlock.approvals.record.follow_ups import SymptomToEnd
+from interlock.approvals.record.symptoms import SymptomProbe
 from interlock.core.clusters.objects import ObjectRef
 from interlock.core.errors import NotFound, suppress_read_errors
 from interlock.core.formats.json_view import view_json

@@ -15,7 +15,7 @@ from typing import Literal
 from interlock.agent.changes.follow_up.past_failures import is_past_failure
 from interlock.agent.investigation.diagnosis import CitedProblem
 from interlock.agent.investigation.names import parse_object_ref
-from interlock.approvals.state.follow_ups import SymptomState, SymptomToEnd
+from interlock.approvals.record.follow_ups import SymptomState, SymptomToEnd
 from interlock.core.clusters.objects import ObjectRef
 from interlock.core.errors import InterlockError, StoreFailed, suppress_read_errors
 from interlock.core.evidence.gaps import Gap

@@ -14,8 +14,8 @@ from interlock.agent.changes.follow_up.presence import get_last_seen_time
 from interlock.agent.changes.follow_up.replaced_pods import list_symptom_objects, list_workload_pods
 from interlock.agent.changes.follow_up.series import SETTLING_TIME
 from interlock.agent.changes.follow_up.side_effects import POD_FAILURES, read_object
-from interlock.approvals.state.follow_ups import Progress, SymptomToEnd
-from interlock.approvals.state.symptoms import MeasuredSymptom
+from interlock.approvals.record.follow_ups import Progress, SymptomToEnd
+from interlock.approvals.record.symptoms import MeasuredSymptom
 from interlock.core.clock import parse_time
 from interlock.core.clusters.objects import ObjectRef
 from interlock.core.errors import suppress_read_errors

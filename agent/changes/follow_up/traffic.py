@@ -10,7 +10,7 @@ from datetime import datetime, timedelta
 
 from interlock.agent.changes.follow_up.measurement import read_log_page, read_query_total
 from interlock.agent.changes.follow_up.series import SETTLING_TIME
-from interlock.approvals.state.symptoms import MeasuredSymptom
+from interlock.approvals.record.symptoms import MeasuredSymptom
 from interlock.core.errors import InterlockError, StoreFailed
 from interlock.tools.registry import ToolRunner
 from interlock.tools.sources.metrics.promql.counters import list_request_counters

@@ -26,7 +26,7 @@ from interlock.agent.changes.follow_up.second_look import (
     investigate_again,
 )
 from interlock.agent.incidents.store import IncidentStore
-from interlock.approvals.state.follow_ups import FollowUpStore, Progress, SymptomToEnd
+from interlock.approvals.record.follow_ups import FollowUpStore, Progress, SymptomToEnd
 from interlock.core.errors import BadInput, ChatAway, NotFound, Unreachable
 from interlock.core.messaging.events import ProposalEvent
 from interlock.core.messaging.leased_jobs import CRASHES_REASON, Job, JobKind, JobQueue, run_next_job
@@ -34,8 +34,8 @@ from interlock.core.messaging.leased_jobs import CRASHES_REASON, Job, JobKind, J
 if TYPE_CHECKING:
     from sqlalchemy import Connection
 
-    from interlock.approvals.client import ChangeClient
-    from interlock.approvals.state.changes import Change
+    from interlock.approvals.client.change_client import ChangeClient
+    from interlock.approvals.record.changes import Change
     from interlock.core.clock import Clock
     from interlock.core.messaging.work_queue import WorkQueue
 

@@ -11,7 +11,7 @@ from dataclasses import dataclass
 
 from pydantic import JsonValue
 
-from interlock.approvals.framework.field_merge import DIRECTIVE, find_entry_key, index_entries
+from interlock.approvals.clusters.field_merge import DIRECTIVE, find_entry_key, index_entries
 from interlock.core.formats.json_view import JsonView
 
 _WHOLE_OBJECT = ""

@@ -8,8 +8,8 @@ from typing import Any, Literal, get_args, get_origin
 
 from pydantic.fields import FieldInfo
 
-from interlock.approvals.framework.action import Action
-from interlock.approvals.framework.pull_requests import PullRequestAction
+from interlock.approvals.contract.action import Action
+from interlock.approvals.pull_requests.action import PullRequestAction
 from interlock.approvals.registry import load_all_actions
 from interlock.approvals.settings import ApprovalsSettings
 from interlock.approvals.tasks.catalogue import Task

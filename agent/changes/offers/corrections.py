@@ -24,7 +24,7 @@ from interlock.core.formats.json_view import JsonView
 
 if TYPE_CHECKING:
     from interlock.agent.answers.turns import Turn
-    from interlock.approvals.state.changes import Change
+    from interlock.approvals.record.changes import Change
 
 
 def link_corrected_drafts(
@@ -34,7 +34,7 @@ def link_corrected_drafts(
 
     To join `equal_change`, the arguments must equal its own. Then return the proposals, for the caller to withdraw.
     """
-    from interlock.approvals.actions.pull_request_draft import MAX_REPLACED_PROPOSALS
+    from interlock.approvals.pull_requests.actions.pull_request_draft import MAX_REPLACED_PROPOSALS
 
     file_versions = _list_file_versions(args)
     old_drafts = [

@@ -15,7 +15,7 @@ def offer_draft(
     settings: ApprovalsSettings, draft: Draft, answer_draft: AnswerDraft
 ) -> tuple[AnswerDraft, list[Offer]]:
     """Return the draft with its offer, or with a note on why the settings allow none."""
-    from interlock.approvals.actions.pull_request_draft import build_draft_request_args
+    from interlock.approvals.pull_requests.actions.pull_request_draft import build_draft_request_args
 
     if not settings.forges or answer_draft.notes or not answer_draft.preview.is_valid:
         return answer_draft, []

@@ -10,9 +10,9 @@ from interlock.agent.changes.offers.requests import (
     follow_new_request,
     require_change_client,
 )
-from interlock.approvals.actions.end_change import END_ACTION
-from interlock.approvals.state.changes import Change, generate_change_id
-from interlock.approvals.state.follow_ups import SymptomToEnd
+from interlock.approvals.clusters.actions.end_change import END_ACTION
+from interlock.approvals.record.changes import Change, generate_change_id
+from interlock.approvals.record.follow_ups import SymptomToEnd
 from interlock.core.identity import Principal
 
 

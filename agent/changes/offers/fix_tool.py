@@ -23,15 +23,15 @@ from interlock.approvals.clusters.access_review import (
     NoOpAccessReviewer,
     build_silence_access,
 )
-from interlock.approvals.framework.context import ActionContext
-from interlock.approvals.framework.errors import ManagedByGitOps
-from interlock.approvals.framework.pull_requests import PullRequestAction
+from interlock.approvals.contract.context import ActionContext
+from interlock.approvals.contract.errors import ManagedByGitOps
+from interlock.approvals.pull_requests.action import PullRequestAction
+from interlock.approvals.record.changes import list_shown_namespaces
+from interlock.approvals.record.symptoms import MeasuredSymptom, SymptomProbe
 from interlock.approvals.registry import find_action
 from interlock.approvals.sequences.arguments import MAX_STEPS
 from interlock.approvals.sequences.pod_replacement import add_pod_replacements
 from interlock.approvals.settings import ApprovalsSettings
-from interlock.approvals.state.changes import list_shown_namespaces
-from interlock.approvals.state.symptoms import MeasuredSymptom, SymptomProbe
 from interlock.approvals.tasks.settings import HELM_ROLLBACK, TYPED_VALUE_HINT
 from interlock.core.clock import format_time
 from interlock.core.clusters.objects import KubeObject
@@ -289,7 +289,10 @@ class OfferFix(TypedTool[FixArgs, FixReport]):
             targets.append(target)
         if len(steps) > 1:
             return "steps", _build_sequence_args(steps, cluster)
-        from interlock.approvals.actions.pull_request import GIT_CAPABLE_ACTIONS, build_pull_request_args
+        from interlock.approvals.pull_requests.actions.pull_request import (
+            GIT_CAPABLE_ACTIONS,
+            build_pull_request_args,
+        )
 
         action_name = steps[0].action
         args: dict[str, JsonValue] = {"cluster": cluster, **steps[0].args}

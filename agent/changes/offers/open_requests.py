@@ -13,7 +13,7 @@ from interlock.agent.access.visibility.changes import ChangeVisibilityServices, 
 from interlock.agent.answers.offers import Offer, describe_change_request, list_request_targets
 from interlock.agent.incidents.fix_readers import list_change_calls
 from interlock.agent.incidents.record import list_conversation_changes
-from interlock.approvals.state.states import OPEN_STATES
+from interlock.approvals.gate.states import OPEN_STATES
 from interlock.core.errors import NotServed, PolicyDenied
 
 if TYPE_CHECKING:
@@ -21,8 +21,8 @@ if TYPE_CHECKING:
 
     from interlock.agent.access.interfaces import HasApprovals
     from interlock.agent.intake.model import Question
-    from interlock.approvals.client import ChangeClient
-    from interlock.approvals.state.changes import Change
+    from interlock.approvals.client.change_client import ChangeClient
+    from interlock.approvals.record.changes import Change
     from interlock.core.evidence.provenance import CallRecord
     from interlock.core.identity import Principal
 

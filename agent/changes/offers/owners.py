@@ -13,14 +13,14 @@ from typing import TYPE_CHECKING, Protocol
 from pydantic import JsonValue
 
 from interlock.agent.access.interfaces import HasRepositories, HasSettings
-from interlock.approvals.edits.arguments import EditArgs
-from interlock.approvals.framework.context import ActionContext
-from interlock.approvals.framework.field_checks import require_former_image
-from interlock.approvals.framework.ownership import (
+from interlock.approvals.clusters.edits.arguments import EditArgs
+from interlock.approvals.clusters.field_checks import require_former_image
+from interlock.approvals.clusters.ownership import (
     find_gitops_owner_in_metadata,
     reject_gitops_managed_object,
 )
-from interlock.approvals.framework.workloads import build_container_fields, list_revision_objects
+from interlock.approvals.clusters.workloads import build_container_fields, list_revision_objects
+from interlock.approvals.contract.context import ActionContext
 from interlock.approvals.registry import find_action
 from interlock.approvals.sequences.pod_replacement import add_pod_replacements
 from interlock.approvals.settings import ApprovalsSettings
@@ -32,8 +32,8 @@ from interlock.tools.iac.edits.fields import require_scalar_replacements
 from interlock.tools.registry import ToolRunner
 
 if TYPE_CHECKING:
-    from interlock.approvals.client import ChangeClient
-    from interlock.approvals.state.prediction import Prediction
+    from interlock.approvals.client.change_client import ChangeClient
+    from interlock.approvals.record.prediction import Prediction
     from interlock.core.clusters.objects import KubeObject
     from interlock.core.identity import Principal
 
@@ -44,7 +44,7 @@ class OwnershipServices(HasSettings, HasRepositories, Protocol):
 
 def require_editable_in_git(args: Mapping[str, JsonValue], context: ActionContext) -> None:
     """Raise EditRefused if the `pull-request` action with `args` would have to add or remove a field."""
-    from interlock.approvals.actions.pull_request import predict_diff_in_git
+    from interlock.approvals.pull_requests.actions.pull_request import predict_diff_in_git
 
     diff = predict_diff_in_git(args, context)
     require_scalar_replacements(diff.changes, "the code in Git")
@@ -67,7 +67,7 @@ class GitOwnershipChecker:
         Raises PolicyDenied if GitOps would undo the change and no pull request can make it. With ownership
         by field, `prepare_direct_change` decides that.
         """
-        from interlock.approvals.actions.pull_request import GIT_CAPABLE_ACTIONS
+        from interlock.approvals.pull_requests.actions.pull_request import GIT_CAPABLE_ACTIONS
 
         runtime, cluster, owner = self.runtime, str(args["cluster"]), find_gitops_owner_in_metadata(subject)
         settings = runtime.settings.get_section(ApprovalsSettings)

@@ -244,7 +244,7 @@ def _build_offer(
     object_evidence = tool_runner.call_tool("kubernetes_get", {**target_args, "cluster": candidate.cluster})
     live_object = KubeObject(object_evidence.data if isinstance(object_evidence.data, dict) else {})
     if git_ownership.should_use_pull_request(action_name, args, live_object):
-        from interlock.approvals.actions.pull_request import build_pull_request_args
+        from interlock.approvals.pull_requests.actions.pull_request import build_pull_request_args
 
         if candidate.has_smaller_alternative:
             raise BadInput("a smaller edit does the same")

@@ -16,8 +16,8 @@ from interlock.agent.access.visibility.requests import REQUEST_LIST_TOOL, can_se
 from interlock.agent.answers.offers import PULL_REQUEST
 from interlock.agent.changes.offers.action_list import list_enabled_actions
 from interlock.agent.changes.offers.drafts import DRAFT_ACTION
-from interlock.approvals.policy.change_readers import list_read_requests
-from interlock.approvals.policy.effective_policy import ActionScope
+from interlock.approvals.client.change_readers import list_read_requests
+from interlock.approvals.gate.rules.effective_policy import ActionScope
 from interlock.approvals.settings import ApprovalsSettings
 from interlock.core.errors import Forbidden, NotServed, Unreachable
 from interlock.core.evidence.model import QueryLocator
@@ -27,8 +27,8 @@ from interlock.tools.typed_tool import ToolData, TypedResult, TypedTool
 
 if TYPE_CHECKING:
     from interlock.agent.access.source_contract.source import SourceServices
-    from interlock.approvals.client import ChangeClient
-    from interlock.approvals.framework.action import Action
+    from interlock.approvals.client.change_client import ChangeClient
+    from interlock.approvals.contract.action import Action
     from interlock.core.identity import Principal
     from interlock.core.policy.change_rules import Risk
 

@@ -40,10 +40,10 @@ from interlock.agent.changes.offers.corrections import (
 )
 from interlock.agent.incidents.record import OFFER_MAX_AGE, IncidentRecord, load_incident_record
 from interlock.agent.intake.model import read_stored_question
+from interlock.approvals.gate.states import OPEN_STATES, TransitionNotAllowed
+from interlock.approvals.record.changes import REPLACEMENT_NOTE_PREFIX, generate_change_id
+from interlock.approvals.record.follow_ups import FollowUp, FollowUpStore, SymptomToEnd
 from interlock.approvals.sequences.request_steps import list_request_steps
-from interlock.approvals.state.changes import REPLACEMENT_NOTE_PREFIX, generate_change_id
-from interlock.approvals.state.follow_ups import FollowUp, FollowUpStore, SymptomToEnd
-from interlock.approvals.state.states import OPEN_STATES, TransitionNotAllowed
 from interlock.core.cancellation import poll_for_stop
 from interlock.core.clock import SystemClock, parse_time
 from interlock.core.errors import BadInput, NotFound, NotServed, PolicyDenied
@@ -52,8 +52,8 @@ from interlock.core.store.erasure import find_linked_principal_ids
 
 if TYPE_CHECKING:
     from interlock.agent.answers.turns import Turn
-    from interlock.approvals.client import ChangeClient
-    from interlock.approvals.state.changes import Change
+    from interlock.approvals.client.change_client import ChangeClient
+    from interlock.approvals.record.changes import Change
     from interlock.core.identity import Principal
 
 

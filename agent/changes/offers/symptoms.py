@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 
 from interlock.agent.changes.follow_up.measurement import measure_baseline
-from interlock.approvals.state.symptoms import MeasuredSymptom, SymptomProbe
+from interlock.approvals.record.symptoms import MeasuredSymptom, SymptomProbe
 from interlock.core.errors import suppress_read_errors
 from interlock.tools.analysis.compare.headline import describe_difference_kind
 from interlock.tools.analysis.compare.model import Difference

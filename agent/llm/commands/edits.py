@@ -8,8 +8,8 @@ from fnmatch import fnmatchcase
 from pydantic import JsonValue
 
 from interlock.agent.llm.commands.kubectl import KubectlCommand
-from interlock.approvals.framework.field_merge import DIRECTIVE, Document, compute_fields
-from interlock.approvals.framework.patches import apply_json_patch, apply_merge_patch
+from interlock.approvals.clusters.field_merge import DIRECTIVE, Document, compute_fields
+from interlock.approvals.clusters.patches import apply_json_patch, apply_merge_patch
 from interlock.core.clusters.objects import KubeObject
 from interlock.core.clusters.pod_template import get_pod_spec
 from interlock.core.errors import BadInput

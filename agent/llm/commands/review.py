@@ -16,7 +16,7 @@ from interlock.agent.investigation.reader import Reader
 from interlock.agent.llm.commands.catalogue import find_catalogue_action
 from interlock.agent.llm.commands.contexts import ClusterContexts
 from interlock.agent.llm.commands.kubectl import KubectlCommand, parse_kubectl_command
-from interlock.approvals.framework.ownership import find_gitops_owner_in_metadata
+from interlock.approvals.clusters.ownership import find_gitops_owner_in_metadata
 from interlock.core.clusters.objects import KubeObject
 from interlock.core.errors import NotFound, UnknownName
 

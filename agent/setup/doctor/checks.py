@@ -38,8 +38,8 @@ from interlock.agent.setup.doctor.stored_results import (
     describe_seal,
 )
 from interlock.agent.setup.doctor.unredacted_search import check_unredacted_search
+from interlock.approvals.client.presence import describe_absent_service
 from interlock.approvals.settings import ApprovalsSettings
-from interlock.approvals.state.presence import describe_absent_service
 from interlock.core.audit.review import verify_audit_log
 from interlock.core.audit.settings import AuditSettings
 from interlock.core.clock import SystemClock

@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING
 from interlock.agent.health import Health
 
 if TYPE_CHECKING:
-    from interlock.approvals.state.store import ChangeStore
+    from interlock.approvals.gate.store import ChangeStore
 
 _GRACE = timedelta(minutes=10)
 

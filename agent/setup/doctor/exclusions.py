@@ -12,7 +12,7 @@ from interlock.core.errors import InterlockError
 from interlock.core.text.path_patterns import list_unmatched_exclusions
 
 if TYPE_CHECKING:
-    from interlock.approvals.framework.repositories import Repository
+    from interlock.approvals.pull_requests.repositories import Repository
     from interlock.tools.knowledge.folders import KnowledgeSource
 
 _CHECK_NAME = "exclusions"

@@ -14,8 +14,8 @@ from zoneinfo import ZoneInfo
 from interlock.agent.access.source_contract.source import SourceServices
 from interlock.agent.health import Health
 from interlock.agent.incidents.view import TOOL as INCIDENTS_TOOL
+from interlock.approvals.client.change_readers import TOOL as CHANGES_TOOL
 from interlock.approvals.edit_settings import NO_EDITS
-from interlock.approvals.policy.change_readers import TOOL as CHANGES_TOOL
 from interlock.approvals.registry import load_all_actions
 from interlock.approvals.settings import ApprovalsSettings
 from interlock.core.clock import SystemClock

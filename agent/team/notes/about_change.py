@@ -17,7 +17,7 @@ from interlock.core.errors import StoreFailed
 
 if TYPE_CHECKING:
     from interlock.agent.team.notes.model import Note
-    from interlock.approvals.state.changes import Change
+    from interlock.approvals.record.changes import Change
     from interlock.core.identity import Principal
 
 _MAX_CANDIDATES = 100

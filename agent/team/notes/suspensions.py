@@ -15,7 +15,7 @@ from interlock.core.errors import InterlockError
 from interlock.core.formats.json_view import JsonView, view_json
 
 if TYPE_CHECKING:
-    from interlock.approvals.state.changes import Change
+    from interlock.approvals.record.changes import Change
     from interlock.core.identity import Principal
 
 _KIND_BY_ACTION = {"cronjob-run": "cronjob", "cronjob-resume": "cronjob", "rerun-job": "job"}

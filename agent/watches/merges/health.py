@@ -14,7 +14,7 @@ from typing import Literal
 from interlock.agent.changes.follow_up.symptom import check_symptom, classify_symptom_state, diagnose_subject
 from interlock.agent.watches.merges.deployers import CLOCK_SKEW
 from interlock.agent.watches.merges.status import MergeStatus, Subject
-from interlock.approvals.state.follow_ups import SymptomToEnd
+from interlock.approvals.record.follow_ups import SymptomToEnd
 from interlock.core.clock import format_time
 from interlock.core.clusters.objects import KubeObject, ObjectRef
 from interlock.core.errors import NotFound, suppress_read_errors

@@ -8,7 +8,7 @@ from interlock.agent.answers.drafts import AnswerDraft
 from interlock.agent.answers.offers import Offer
 from interlock.agent.changes.offers.drafts import offer_draft
 from interlock.agent.intake.watches import FollowedMerge
-from interlock.approvals.framework.repositories import matches_repository_name
+from interlock.approvals.pull_requests.repositories import matches_repository_name
 from interlock.approvals.settings import ApprovalsSettings
 from interlock.core.drafts.model import Draft
 from interlock.core.errors import NotFound, NotServed

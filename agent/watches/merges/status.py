@@ -12,7 +12,7 @@ from interlock.agent.changes.follow_up.other_changes import is_only_restart
 from interlock.agent.intake.watches import WATCH_TOOL_NAME
 from interlock.agent.watches.merges.commits import Merge, find_pull_request, read_changed_files, read_merge
 from interlock.agent.watches.merges.deployers import CLOCK_SKEW, Deployer, DeployerFinder, DeployState
-from interlock.approvals.framework.rollouts import (
+from interlock.approvals.clusters.rollouts import (
     build_unreplaced_pod_warnings,
     check_rollout_status,
 )

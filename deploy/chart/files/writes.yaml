@@ -1,4 +1,4 @@
-# Generated from approvals/framework/permits.py by `python -m interlock.approvals.framework.permits`; do not edit.
+# Generated from approvals/gate/permits.py by `python -m interlock.approvals.gate.permits`; do not edit.
 # All that the credential of `interlock approvals` may change. Bound in approvals.yaml.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole

@@ -23,8 +23,8 @@ from evals.lab.verdicts.trial import CANNOT_TELL, Result, Trial
 from evals.result import current_result
 from interlock.agent.changes.follow_up.worker import FollowUpWorker
 from interlock.agent.runtime import open_runtime
-from interlock.approvals.state.changes import Change
-from interlock.approvals.state.decisions import Approver
+from interlock.approvals.gate.decisions import Approver
+from interlock.approvals.record.changes import Change
 from interlock.core.clock import SystemClock
 from interlock.core.identity import Principal
 from interlock.core.messaging.work_queue import WorkQueue

@@ -20,10 +20,10 @@ from interlock.agent.changes.follow_up.report import list_follow_up_turns
 from interlock.agent.incidents.client import IncidentClient
 from interlock.agent.intake.alerts.alert import Alert
 from interlock.agent.runtime import Runtime
-from interlock.approvals.client import ChangeClient
-from interlock.approvals.state.changes import Change
-from interlock.approvals.state.follow_ups import FollowUp, SymptomToEnd
-from interlock.approvals.state.symptoms import SymptomProbe
+from interlock.approvals.client.change_client import ChangeClient
+from interlock.approvals.record.changes import Change
+from interlock.approvals.record.follow_ups import FollowUp, SymptomToEnd
+from interlock.approvals.record.symptoms import SymptomProbe
 
 CANNOT_TELL = "cannot tell"
 _BOUND = 50

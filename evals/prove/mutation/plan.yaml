@@ -32,172 +32,172 @@ targets:
       - tests/core/policy/test_changes_properties.py
       - tests/core/policy/test_changes_small_teams.py
       - tests/core/policy/test_changes_patterns.py
-  - module: interlock.approvals.edits.grants
+  - module: interlock.approvals.clusters.edits.grants
     tests: &edits
-      - tests/approvals/edits/test_rule_edges.py
-      - tests/approvals/edits/test_rules.py
-      - tests/approvals/edits/test_variable_values.py
-  - module: interlock.approvals.edits.privileges
+      - tests/approvals/clusters/edits/test_rule_edges.py
+      - tests/approvals/clusters/edits/test_rules.py
+      - tests/approvals/clusters/edits/test_variable_values.py
+  - module: interlock.approvals.clusters.edits.privileges
     tests: *edits
-  - module: interlock.approvals.edits.field_rules
+  - module: interlock.approvals.clusters.edits.field_rules
     tests: *edits
-  - module: interlock.approvals.framework.field_ownership
+  - module: interlock.approvals.clusters.field_ownership
     tests:
-      - tests/approvals/edits/test_ownership.py
-  - module: interlock.approvals.framework.reversal
-    tests: [tests/approvals/framework/test_reversal.py]
-  - module: interlock.approvals.framework.returned_fields
-    tests: [tests/approvals/framework/test_reversal.py]
-  - module: interlock.approvals.policy.end_order
-    tests: [tests/approvals/policy/test_end_order.py]
-  - module: interlock.approvals.policy.ends
-    tests: [tests/approvals/policy/test_end_plans.py]
-  - module: interlock.approvals.policy.signed_return
-    tests: [tests/approvals/policy/test_return_records.py]
-  - module: interlock.approvals.review.returns
-    tests: [tests/approvals/review/test_returns.py]
-  - module: interlock.approvals.review.keeping
-    tests: [tests/approvals/review/test_returns.py]
-  - module: interlock.approvals.actions.gitops_pause
-    tests: [tests/approvals/actions/test_gitops_pause.py]
-  - module: interlock.approvals.execution.end_claims
-    tests: [tests/approvals/execution/test_end_claims.py]
-  - module: interlock.approvals.actions.restore_fields
-    tests: [tests/approvals/actions/test_restore_fields.py]
-  - module: interlock.approvals.review.end_schedule
-    tests: [tests/approvals/review/test_end_schedule.py]
-  - module: interlock.approvals.review.remaining_undo
-    tests: [tests/approvals/review/test_remaining_undo.py]
-  - module: interlock.approvals.policy.reach
-    tests: [tests/approvals/policy/test_reach.py]
-  - module: interlock.approvals.framework.lost_writes
-    tests: [tests/approvals/framework/test_lost_writes.py]
-  - module: interlock.approvals.execution.outdated
-    tests: [tests/approvals/execution/test_outdated.py]
-  - module: interlock.approvals.framework.effect_fields
-    tests: [tests/approvals/framework/test_bound_fields.py]
-  - module: interlock.approvals.actions.end_change
-    tests: [tests/approvals/actions/test_end_change.py]
-  - module: interlock.approvals.actions.rerun_job
-    tests: [tests/approvals/actions/test_job_copies.py]
-  - module: interlock.approvals.framework.job_starts
-    tests: [tests/approvals/framework/test_started_jobs.py]
-  - module: interlock.approvals.framework.job_endings
-    tests: [tests/approvals/framework/test_started_jobs.py]
-  - module: interlock.approvals.policy.expected_approvals
-    tests: [tests/approvals/policy/test_expected_approvals.py]
-  - module: interlock.approvals.state.endings
-    tests: [tests/approvals/state/test_endings.py]
-  - module: interlock.approvals.state.states
+      - tests/approvals/clusters/edits/test_ownership.py
+  - module: interlock.approvals.gate.reversal
+    tests: [tests/approvals/gate/test_reversal.py]
+  - module: interlock.approvals.gate.returned_fields
+    tests: [tests/approvals/gate/test_reversal.py]
+  - module: interlock.approvals.gate.rules.end_order
+    tests: [tests/approvals/gate/rules/test_end_order.py]
+  - module: interlock.approvals.gate.rules.ends
+    tests: [tests/approvals/gate/rules/test_end_plans.py]
+  - module: interlock.approvals.gate.rules.signed_return
+    tests: [tests/approvals/gate/rules/test_return_records.py]
+  - module: interlock.approvals.gate.review.returns
+    tests: [tests/approvals/gate/review/test_returns.py]
+  - module: interlock.approvals.gate.review.keeping
+    tests: [tests/approvals/gate/review/test_returns.py]
+  - module: interlock.approvals.clusters.actions.gitops_pause
+    tests: [tests/approvals/clusters/actions/test_gitops_pause.py]
+  - module: interlock.approvals.gate.execution.end_claims
+    tests: [tests/approvals/gate/execution/test_end_claims.py]
+  - module: interlock.approvals.clusters.actions.restore_fields
+    tests: [tests/approvals/clusters/actions/test_restore_fields.py]
+  - module: interlock.approvals.gate.review.end_schedule
+    tests: [tests/approvals/gate/review/test_end_schedule.py]
+  - module: interlock.approvals.gate.review.remaining_undo
+    tests: [tests/approvals/gate/review/test_remaining_undo.py]
+  - module: interlock.approvals.clusters.reach
+    tests: [tests/approvals/clusters/test_reach.py]
+  - module: interlock.approvals.contract.lost_writes
+    tests: [tests/approvals/contract/test_lost_writes.py]
+  - module: interlock.approvals.gate.execution.outdated
+    tests: [tests/approvals/gate/execution/test_outdated.py]
+  - module: interlock.approvals.gate.effect_fields
+    tests: [tests/approvals/contract/test_bound_fields.py]
+  - module: interlock.approvals.clusters.actions.end_change
+    tests: [tests/approvals/clusters/actions/test_end_change.py]
+  - module: interlock.approvals.clusters.actions.rerun_job
+    tests: [tests/approvals/clusters/actions/test_job_copies.py]
+  - module: interlock.approvals.clusters.job_starts
+    tests: [tests/approvals/clusters/test_started_jobs.py]
+  - module: interlock.approvals.clusters.job_endings
+    tests: [tests/approvals/clusters/test_started_jobs.py]
+  - module: interlock.approvals.client.expected_approvals
+    tests: [tests/approvals/client/test_expected_approvals.py]
+  - module: interlock.approvals.record.endings
+    tests: [tests/approvals/record/test_endings.py]
+  - module: interlock.approvals.gate.states
     tests:
-      - tests/approvals/state/test_states.py
-  - module: interlock.approvals.policy.checks
+      - tests/approvals/gate/test_states.py
+  - module: interlock.approvals.gate.rules.checks
     tests:
-      - tests/approvals/policy/test_signer_checks.py
-      - tests/approvals/policy/test_proposal_checks.py
-      - tests/approvals/policy/test_approver_checks.py
-      - tests/approvals/policy/test_policy_terms.py
-      - tests/approvals/policy/test_authors.py
-      - tests/approvals/policy/test_request_by_press.py
-      - tests/approvals/policy/test_urgent_fixes.py
+      - tests/approvals/gate/rules/test_signer_checks.py
+      - tests/approvals/gate/rules/test_proposal_checks.py
+      - tests/approvals/gate/rules/test_approver_checks.py
+      - tests/approvals/gate/rules/test_policy_terms.py
+      - tests/approvals/gate/rules/test_authors.py
+      - tests/approvals/gate/rules/test_request_by_press.py
+      - tests/approvals/gate/rules/test_urgent_fixes.py
       - -k "not postgres"
-  - module: interlock.approvals.state.proposal
+  - module: interlock.approvals.gate.proposal
     tests:
-      - tests/approvals/state/test_signatures.py
-  - module: interlock.approvals.state.decisions
+      - tests/approvals/gate/test_signatures.py
+  - module: interlock.approvals.gate.decisions
     tests:
-      - tests/approvals/execution/test_signed_writes.py::test_a_stored_write_digest_tests_no_guesses_without_the_key
-      - tests/approvals/state/test_signatures.py
-  - module: interlock.approvals.state.changes
+      - tests/approvals/gate/execution/test_signed_writes.py::test_a_stored_write_digest_tests_no_guesses_without_the_key
+      - tests/approvals/gate/test_signatures.py
+  - module: interlock.approvals.record.changes
     tests:
-      - tests/approvals/state/test_signatures.py
-  - module: interlock.approvals.policy.effective_policy
+      - tests/approvals/gate/test_signatures.py
+  - module: interlock.approvals.gate.rules.effective_policy
     tests:
-      - tests/approvals/policy/test_signer_checks.py
+      - tests/approvals/gate/rules/test_signer_checks.py
       - tests/approvals/clusters/test_access_review.py
-      - tests/approvals/policy/test_proposal_checks.py
-      - tests/approvals/policy/test_approver_checks.py
-      - tests/approvals/policy/test_policy_loading.py
-      - tests/approvals/policy/test_live_rules.py
+      - tests/approvals/gate/rules/test_proposal_checks.py
+      - tests/approvals/gate/rules/test_approver_checks.py
+      - tests/approvals/gate/rules/test_policy_loading.py
+      - tests/approvals/gate/rules/test_live_rules.py
       - -k "not postgres"
-      - tests/approvals/policy/test_source_readers.py
-      - tests/approvals/policy/test_request_by_press.py
-      - tests/approvals/policy/test_policy_terms.py
-      - tests/approvals/policy/test_target_record.py
+      - tests/approvals/gate/rules/test_source_readers.py
+      - tests/approvals/gate/rules/test_request_by_press.py
+      - tests/approvals/gate/rules/test_policy_terms.py
+      - tests/approvals/gate/rules/test_target_record.py
   - module: interlock.approvals.clusters.access_review
     tests:
       - tests/approvals/clusters/test_access_review.py
-  - module: interlock.approvals.execution.preflight
+  - module: interlock.approvals.gate.execution.preflight
     tests:
-      - tests/approvals/execution/test_preflight.py
-      - tests/approvals/execution/test_reassessment.py
-      - tests/approvals/policy/test_night_rule.py::test_a_return_rests_on_the_night_rule_and_needs_no_firing_alert
-      - tests/approvals/execution/test_checked_calls.py
-      - tests/approvals/policy/test_urgent_fixes.py::test_one_approval_does_not_cover_a_workload_that_has_become_large
-      - tests/approvals/execution/test_signed_writes.py::test_a_proposal_that_signed_no_writes_is_stale_and_names_the_next_step
+      - tests/approvals/gate/execution/test_preflight.py
+      - tests/approvals/gate/execution/test_reassessment.py
+      - tests/approvals/gate/rules/test_night_rule.py::test_a_return_rests_on_the_night_rule_and_needs_no_firing_alert
+      - tests/approvals/gate/execution/test_checked_calls.py
+      - tests/approvals/gate/rules/test_urgent_fixes.py::test_one_approval_does_not_cover_a_workload_that_has_become_large
+      - tests/approvals/gate/execution/test_signed_writes.py::test_a_proposal_that_signed_no_writes_is_stale_and_names_the_next_step
       - tests/approvals/test_signed_returns.py::test_a_return_needs_the_genuine_signatures_of_its_change
       - tests/approvals/test_signed_returns.py::test_the_executor_checks_a_return_against_the_log_and_the_mode
       - tests/approvals/test_ends.py::test_a_late_approval_cannot_put_an_inner_end_behind_the_outer
       - tests/approvals/test_ends.py::test_a_change_during_our_pause_needs_an_end_within_it[1h]
-      - tests/approvals/policy/test_own_signatures.py::test_an_objection_to_the_kept_object_ends_a_keep_that_was_signed_alone
-      - tests/approvals/policy/test_own_signatures.py::test_a_denial_ends_signing_alone_on_that_target_for_a_day
-      - tests/approvals/policy/test_own_signatures.py::test_a_change_that_has_outgrown_its_signatures_ends_and_takes_no_new_request[True]
-      - tests/approvals/execution/test_signed_writes.py::test_a_run_that_an_earlier_version_began_sends_nothing_more
-      - tests/approvals/execution/test_signed_writes.py::test_another_write_with_the_same_diff_makes_the_proposal_stale
-      - tests/approvals/framework/test_same_on_every_route.py::test_a_harm_that_appears_after_the_approval_makes_the_change_stale
-      - tests/approvals/framework/test_same_on_every_route.py::test_a_live_figure_that_moves_after_the_approval_voids_nothing
-      - tests/approvals/framework/test_same_on_every_route.py::test_a_change_waits_while_it_would_hit_far_more_pods_than_its_approvers_saw
-      - tests/approvals/framework/test_same_on_every_route.py::test_a_signed_harm_does_not_make_its_own_change_stale
-      - tests/approvals/actions/test_pull_request_moving_base.py::test_a_proposal_that_signed_its_commit_holds_only_while_the_base_stands_still[never-SUCCEEDED]
-      - tests/approvals/policy/test_night_rule.py::test_the_executor_checks_the_night_rule_again
-      - tests/approvals/policy/test_night_rule.py::test_a_change_that_waits_for_a_cap_asks_alertmanager_only_when_it_can_start
-      - tests/approvals/execution/test_waiting.py::test_waiting_for_a_cap_sends_nothing_to_the_cluster_and_is_told_once
+      - tests/approvals/gate/rules/test_own_signatures.py::test_an_objection_to_the_kept_object_ends_a_keep_that_was_signed_alone
+      - tests/approvals/gate/rules/test_own_signatures.py::test_a_denial_ends_signing_alone_on_that_target_for_a_day
+      - tests/approvals/gate/rules/test_own_signatures.py::test_a_change_that_has_outgrown_its_signatures_ends_and_takes_no_new_request[True]
+      - tests/approvals/gate/execution/test_signed_writes.py::test_a_run_that_an_earlier_version_began_sends_nothing_more
+      - tests/approvals/gate/execution/test_signed_writes.py::test_another_write_with_the_same_diff_makes_the_proposal_stale
+      - tests/approvals/clusters/test_same_on_every_route.py::test_a_harm_that_appears_after_the_approval_makes_the_change_stale
+      - tests/approvals/clusters/test_same_on_every_route.py::test_a_live_figure_that_moves_after_the_approval_voids_nothing
+      - tests/approvals/clusters/test_same_on_every_route.py::test_a_change_waits_while_it_would_hit_far_more_pods_than_its_approvers_saw
+      - tests/approvals/clusters/test_same_on_every_route.py::test_a_signed_harm_does_not_make_its_own_change_stale
+      - tests/approvals/pull_requests/actions/test_pull_request_moving_base.py::test_a_proposal_that_signed_its_commit_holds_only_while_the_base_stands_still[never-SUCCEEDED]
+      - tests/approvals/gate/rules/test_night_rule.py::test_the_executor_checks_the_night_rule_again
+      - tests/approvals/gate/rules/test_night_rule.py::test_a_change_that_waits_for_a_cap_asks_alertmanager_only_when_it_can_start
+      - tests/approvals/gate/execution/test_waiting.py::test_waiting_for_a_cap_sends_nothing_to_the_cluster_and_is_told_once
       - tests/approvals/tasks/test_request_readers.py::test_the_readers_are_checked_again_before_the_call
-      - tests/approvals/policy/test_night_rule.py::test_an_alert_that_ends_during_the_dry_run_stops_the_change
-      - tests/approvals/policy/test_night_rule.py::test_after_its_alert_a_change_may_resume_but_gets_no_dry_run_to_start
-  - module: interlock.approvals.state.store
+      - tests/approvals/gate/rules/test_night_rule.py::test_an_alert_that_ends_during_the_dry_run_stops_the_change
+      - tests/approvals/gate/rules/test_night_rule.py::test_after_its_alert_a_change_may_resume_but_gets_no_dry_run_to_start
+  - module: interlock.approvals.gate.store
     tests:
-      - tests/approvals/state/test_store.py
-  - module: interlock.approvals.execution.audit_lookup
+      - tests/approvals/gate/test_store.py
+  - module: interlock.approvals.gate.execution.audit_lookup
     tests:
-      - tests/approvals/state/test_store.py
-  - module: interlock.approvals.execution.journal
+      - tests/approvals/gate/test_store.py
+  - module: interlock.approvals.gate.execution.journal
     tests:
-      - tests/approvals/execution/test_journal.py
-  - module: interlock.approvals.execution.sender
+      - tests/approvals/gate/execution/test_journal.py
+  - module: interlock.approvals.gate.execution.sender
     tests:
-      - tests/approvals/execution/test_sender.py
-      - tests/approvals/execution/test_signed_writes.py
-  - module: interlock.approvals.review.proposal_builder
+      - tests/approvals/gate/execution/test_sender.py
+      - tests/approvals/gate/execution/test_signed_writes.py
+  - module: interlock.approvals.gate.review.proposal_builder
     tests:
-      - tests/approvals/review/test_proposal_builder.py
-      - tests/approvals/actions/test_silence_readers.py::test_a_bundle_hides_only_the_silence_of_a_forbidden_namespace
+      - tests/approvals/gate/review/test_proposal_builder.py
+      - tests/approvals/clusters/actions/test_silence_readers.py::test_a_bundle_hides_only_the_silence_of_a_forbidden_namespace
       - tests/approvals/test_ends.py::test_keeping_needs_as_many_people_as_the_change
       - tests/approvals/test_ends.py::test_a_duration_counts_from_the_run
       - tests/approvals/test_ends.py::test_a_change_during_our_pause_needs_an_end_within_it[1h]
       - tests/approvals/test_signed_returns.py::test_a_proposal_expires_at_its_end_and_the_builder_refuses_what_cannot_end
-      - tests/approvals/actions/test_card_restrictions.py
-      - tests/approvals/actions/test_signed_assessments.py
-      - tests/approvals/review/test_related_fields.py::test_a_resized_workload_shows_its_settings_without_their_secrets
-      - tests/approvals/policy/test_night_rule.py::test_an_unlisted_id_of_the_requester_is_not_another_person
-      - tests/approvals/policy/test_night_rule.py::test_without_the_rule_a_requester_is_refused_and_the_proposal_has_no_new_field
-      - tests/approvals/edits/test_routine_changes.py::test_a_volume_grows_with_one_approver_and_offers_no_undo
-      - tests/approvals/edits/test_routine_changes.py::test_without_the_switch_a_proposal_is_as_before
+      - tests/approvals/pull_requests/actions/test_card_restrictions.py
+      - tests/approvals/pull_requests/actions/test_signed_assessments.py
+      - tests/approvals/clusters/test_related_fields.py::test_a_resized_workload_shows_its_settings_without_their_secrets
+      - tests/approvals/gate/rules/test_night_rule.py::test_an_unlisted_id_of_the_requester_is_not_another_person
+      - tests/approvals/gate/rules/test_night_rule.py::test_without_the_rule_a_requester_is_refused_and_the_proposal_has_no_new_field
+      - tests/approvals/clusters/edits/test_routine_changes.py::test_a_volume_grows_with_one_approver_and_offers_no_undo
+      - tests/approvals/clusters/edits/test_routine_changes.py::test_without_the_switch_a_proposal_is_as_before
       - tests/approvals/tasks/test_request_cards.py
-      - tests/approvals/edits/test_routine_changes.py::test_the_card_of_a_routine_change_names_the_quorum_of_medium_risk
-      - tests/approvals/policy/test_request_by_press.py
-      - tests/approvals/policy/test_urgent_fixes.py
-      - tests/approvals/review/test_joining.py
-      - tests/approvals/policy/test_target_record.py::test_taking_back_growth_of_the_last_day_is_routine
-      - tests/approvals/policy/test_target_record.py::test_small_changes_add_up_until_a_full_quorum_approves
+      - tests/approvals/clusters/edits/test_routine_changes.py::test_the_card_of_a_routine_change_names_the_quorum_of_medium_risk
+      - tests/approvals/gate/rules/test_request_by_press.py
+      - tests/approvals/gate/rules/test_urgent_fixes.py
+      - tests/approvals/gate/review/test_joining.py
+      - tests/approvals/gate/rules/test_target_record.py::test_taking_back_growth_of_the_last_day_is_routine
+      - tests/approvals/gate/rules/test_target_record.py::test_small_changes_add_up_until_a_full_quorum_approves
       - tests/approvals/tasks/test_helm_rollback.py::test_a_rollback_signs_the_workloads_of_its_release_for_locking
       - -k "not postgres"
-  - module: interlock.approvals.execution.recorder
+  - module: interlock.approvals.gate.execution.recorder
     tests:
-      - tests/approvals/execution/test_recorder.py
+      - tests/approvals/gate/execution/test_recorder.py
   - module: interlock.approvals.tasks.template
     tests: [tests/approvals/tasks/test_template.py]
-  - module: interlock.approvals.execution.sequence
+  - module: interlock.approvals.gate.execution.sequence
     tests:
       - tests/approvals/sequences/test_steps.py
       - tests/approvals/sequences/test_stuck_pod.py
@@ -207,17 +207,17 @@ targets:
       - tests/approvals/test_ends.py::test_a_lost_write_that_another_change_has_set_back_is_not_called_unmade[later_steps1]
       - tests/approvals/test_ends.py::test_pods_restart_after_their_configuration_is_back
       - tests/approvals/test_signed_returns.py::test_a_return_stops_at_a_step_that_never_arrived
-      - tests/approvals/execution/test_checked_calls.py::test_each_later_step_waits_for_its_turn_on_the_targets_that_are_left
-      - tests/approvals/execution/test_locks.py::test_a_step_stops_at_a_harm_that_arose_during_an_earlier_step
-      - tests/approvals/execution/test_waiting.py::test_a_running_change_names_its_step_and_its_deadline
-  - module: interlock.approvals.framework.autoscaling
-    tests: [tests/approvals/framework/test_autoscaled_fields.py]
-  - module: interlock.approvals.framework.undo_binding
-    tests: [tests/approvals/framework/test_bound_objects.py]
-  - module: interlock.approvals.framework.assessment
+      - tests/approvals/gate/execution/test_checked_calls.py::test_each_later_step_waits_for_its_turn_on_the_targets_that_are_left
+      - tests/approvals/gate/execution/test_locks.py::test_a_step_stops_at_a_harm_that_arose_during_an_earlier_step
+      - tests/approvals/gate/execution/test_waiting.py::test_a_running_change_names_its_step_and_its_deadline
+  - module: interlock.approvals.clusters.autoscaling
+    tests: [tests/approvals/clusters/test_autoscaled_fields.py]
+  - module: interlock.approvals.contract.undo_binding
+    tests: [tests/approvals/contract/test_bound_objects.py]
+  - module: interlock.approvals.clusters.assessment
     tests:
-      - tests/approvals/framework/test_write_findings.py
-      - tests/approvals/execution/test_locks.py::test_a_policy_that_is_being_deleted_covers_no_other
+      - tests/approvals/clusters/test_write_findings.py
+      - tests/approvals/gate/execution/test_locks.py::test_a_policy_that_is_being_deleted_covers_no_other
   - module: interlock.core.assessment.rights
     tests:
       - tests/core/assessment/test_gained_rights.py
@@ -225,29 +225,29 @@ targets:
   - module: interlock.core.policy.night_rule
     tests:
       - tests/core/policy/test_night_rule.py
-  - module: interlock.approvals.policy.night_gate
+  - module: interlock.approvals.gate.rules.night_gate
     tests:
-      - tests/approvals/policy/test_night_rule.py
-      - tests/approvals/policy/test_night_gate.py
-      - tests/approvals/policy/test_signer_checks.py
-      - tests/approvals/policy/test_target_record.py::test_a_colleagues_denial_is_on_the_card_and_ends_self_approval_for_a_day
-      - tests/approvals/policy/test_target_record.py::test_a_requesters_own_denial_keeps_the_night_rule
+      - tests/approvals/gate/rules/test_night_rule.py
+      - tests/approvals/gate/rules/test_night_gate.py
+      - tests/approvals/gate/rules/test_signer_checks.py
+      - tests/approvals/gate/rules/test_target_record.py::test_a_colleagues_denial_is_on_the_card_and_ends_self_approval_for_a_day
+      - tests/approvals/gate/rules/test_target_record.py::test_a_requesters_own_denial_keeps_the_night_rule
       - -m "not system"
-  - module: interlock.approvals.policy.places
-    tests: [tests/approvals/policy/test_places.py]
-  - module: interlock.approvals.policy.quorum_terms
+  - module: interlock.approvals.gate.rules.places
+    tests: [tests/approvals/gate/rules/test_places.py]
+  - module: interlock.approvals.gate.rules.quorum_terms
     tests:
-      - tests/approvals/policy/test_places.py
-      - tests/approvals/policy/test_urgent_fixes.py
-      - tests/approvals/edits/test_routine_changes.py
-      - tests/approvals/policy/test_target_record.py::test_taking_back_growth_of_the_last_day_is_routine
-      - tests/approvals/policy/test_target_record.py::test_small_changes_add_up_until_a_full_quorum_approves
-  - module: interlock.approvals.policy.source_readers
+      - tests/approvals/gate/rules/test_places.py
+      - tests/approvals/gate/rules/test_urgent_fixes.py
+      - tests/approvals/clusters/edits/test_routine_changes.py
+      - tests/approvals/gate/rules/test_target_record.py::test_taking_back_growth_of_the_last_day_is_routine
+      - tests/approvals/gate/rules/test_target_record.py::test_small_changes_add_up_until_a_full_quorum_approves
+  - module: interlock.approvals.gate.rules.source_readers
     tests:
-      - tests/approvals/policy/test_source_readers.py
-  - module: interlock.approvals.policy.change_readers
+      - tests/approvals/gate/rules/test_source_readers.py
+  - module: interlock.approvals.client.change_readers
     tests:
-      - tests/approvals/policy/test_unreadable_changes.py
+      - tests/approvals/gate/rules/test_unreadable_changes.py
   - module: interlock.approvals.tasks.requests.placeholders
     tests:
       - tests/approvals/tasks/test_placeholders.py

@@ -57,7 +57,7 @@ def approvals(host: str | None, port: int, config: Path | None) -> int:
 @contextmanager
 def _open_approvals_app(settings: Settings, serve_settings: ServeSettings) -> Iterator[App]:
     from interlock.approvals.bootstrap import open_approval_services
-    from interlock.approvals.policy.source_readers import refuse_source_lookup
+    from interlock.approvals.gate.rules.source_readers import refuse_source_lookup
     from interlock.approvals.settings import ApprovalsSettings, list_forge_secrets
     from interlock.core.audit.factory import open_audit_log
     from interlock.core.clock import SystemClock

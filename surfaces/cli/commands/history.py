@@ -6,7 +6,7 @@ import json
 
 import click
 
-from interlock.approvals.state.states import OPEN_STATES, STATES
+from interlock.approvals.gate.states import OPEN_STATES, STATES
 from interlock.core.text.invisible_chars import escape_invisible_chars
 from interlock.surfaces.cli.options import RuntimeOptions, add_json_option, add_source_and_demo_options
 

@@ -7,7 +7,7 @@ from importlib import import_module
 
 import click
 
-from interlock.approvals.state.states import STATES, State
+from interlock.approvals.gate.states import STATES, State
 from interlock.surfaces.cli.command_groups import summarize_command
 from interlock.surfaces.cli.night_review import review
 from interlock.surfaces.cli.options import RuntimeOptions, add_json_option, add_source_and_demo_options

@@ -19,7 +19,7 @@ from interlock.surfaces.cli.options import (
 
 if TYPE_CHECKING:
     from interlock.agent.runtime import Runtime
-    from interlock.approvals.state.changes import Change
+    from interlock.approvals.record.changes import Change
     from interlock.core.identity import Principal
 
 
@@ -76,7 +76,10 @@ def request(
 
     Nothing changes until it is approved. `interlock manual reference/actions` lists the actions and their arguments.
     """
-    from interlock.approvals.actions.pull_request import GIT_CAPABLE_ACTIONS, build_pull_request_args
+    from interlock.approvals.pull_requests.actions.pull_request import (
+        GIT_CAPABLE_ACTIONS,
+        build_pull_request_args,
+    )
     from interlock.approvals.registry import find_action
     from interlock.surfaces.change_json import build_change_document
     from interlock.surfaces.cli.approval_backends import verify_id_token

@@ -14,7 +14,7 @@ from functools import partial
 
 import click
 
-from interlock.approvals.framework.ownership import find_gitops_owner_in_metadata
+from interlock.approvals.clusters.ownership import find_gitops_owner_in_metadata
 from interlock.core.clusters.connect import build_cluster_transport
 from interlock.core.clusters.namespace_fallback import PermittedTransport
 from interlock.core.clusters.objects import KubeObject

@@ -15,12 +15,12 @@ from urllib.parse import quote
 
 from pydantic import JsonValue
 
-from interlock.approvals.framework.action import CODE_NOT_CHECKED_NOTE
-from interlock.approvals.framework.model import BINDING_ARG
-from interlock.approvals.state.card import Card
-from interlock.approvals.state.card_findings import format_finding
-from interlock.approvals.state.changes import Change, Outcome
-from interlock.approvals.state.states import TransitionNotAllowed
+from interlock.approvals.contract.action import CODE_NOT_CHECKED_NOTE
+from interlock.approvals.contract.model import BINDING_ARG
+from interlock.approvals.gate.states import TransitionNotAllowed
+from interlock.approvals.record.card import Card
+from interlock.approvals.record.card_findings import format_finding
+from interlock.approvals.record.changes import Change, Outcome
 from interlock.core.errors import PolicyDenied, Unauthenticated
 from interlock.core.text.excerpts import shorten_middle
 from interlock.core.text.invisible_chars import escape_invisible_chars

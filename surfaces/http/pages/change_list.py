@@ -9,8 +9,8 @@ from datetime import datetime
 from typing import TYPE_CHECKING
 from urllib.parse import quote
 
-from interlock.approvals.state.changes import Change
-from interlock.approvals.state.states import OPEN_STATES, STATES, State
+from interlock.approvals.gate.states import OPEN_STATES, STATES, State
+from interlock.approvals.record.changes import Change
 from interlock.core.identity.display_names import DisplayNames
 from interlock.surfaces.change_json import ENABLE_CHANGES_HINT
 from interlock.surfaces.change_summary import summarize_request
@@ -27,7 +27,7 @@ from interlock.surfaces.http.pages.navigation import CHANGES_NAV, Site
 from interlock.surfaces.http.pages.times import format_utc_time, render_time_element
 
 if TYPE_CHECKING:
-    from interlock.approvals.client import ChangeClient
+    from interlock.approvals.client.change_client import ChangeClient
     from interlock.core.identity import Principal
 
 MAX_SEARCHED_CHANGES = 500

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from interlock.approvals.state.changes import Change
+from interlock.approvals.record.changes import Change
 from interlock.surfaces.change_words import STEP_BY_OPEN_STATE, get_state_label
 from interlock.surfaces.http.pages.html import Html, render_tag
 

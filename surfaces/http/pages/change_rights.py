@@ -12,10 +12,10 @@ from interlock.surfaces.http.change_backends import ChangeBackends
 from interlock.surfaces.http.pages.change_story import list_next_requests
 
 if TYPE_CHECKING:
-    from interlock.approvals.client import ChangeClient
-    from interlock.approvals.framework.model import Risk
-    from interlock.approvals.review.workflow import ApprovalWorkflow
-    from interlock.approvals.state.changes import Change
+    from interlock.approvals.client.change_client import ChangeClient
+    from interlock.approvals.contract.model import Risk
+    from interlock.approvals.gate.review.workflow import ApprovalWorkflow
+    from interlock.approvals.record.changes import Change
 
 Refusals = dict[str, InterlockError | None]
 """The buttons that a change has in its state, each with the error that this person's press would get."""
@@ -89,7 +89,7 @@ def _predict_verdict_refusals(workflow: ApprovalWorkflow, caller: Caller, change
 
 
 def _can_request_next(client: ChangeClient, caller: Caller, change: Change, route: str) -> bool:
-    from interlock.approvals.policy.effective_policy import ActionScope
+    from interlock.approvals.gate.rules.effective_policy import ActionScope
 
     if client.read_halt_reason() or find_refusal(client.require_press_rule):
         return False

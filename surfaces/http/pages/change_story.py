@@ -9,7 +9,7 @@ from urllib.parse import quote
 
 from pydantic import JsonValue
 
-from interlock.approvals.state.changes import Change
+from interlock.approvals.record.changes import Change
 from interlock.core.clock import parse_time
 from interlock.core.identity.display_names import DisplayNames
 from interlock.surfaces.change_differences import parse_card_differences

@@ -12,8 +12,8 @@ from datetime import datetime
 from typing import TYPE_CHECKING
 from urllib.parse import quote
 
-from interlock.approvals.state.card import Card
-from interlock.approvals.state.changes import Change
+from interlock.approvals.record.card import Card
+from interlock.approvals.record.changes import Change
 from interlock.core.clock import parse_time
 from interlock.core.clusters.relations import UNREAD_RELATION
 from interlock.core.errors import BadInput, InterlockError, PolicyDenied, Unauthenticated
@@ -34,7 +34,7 @@ from interlock.surfaces.http.pages.times import format_utc_time, render_time_ele
 
 if TYPE_CHECKING:
     from interlock.agent.team.notes.model import Note
-    from interlock.approvals.state.follow_ups import PresentState
+    from interlock.approvals.record.follow_ups import PresentState
 
 _MAX_BUTTON_ACTION_LENGTH = 48
 _MAX_EFFECT_LENGTH = 130

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from urllib.parse import quote
 
-from interlock.approvals.state.card import Card
+from interlock.approvals.record.card import Card
 from interlock.surfaces.http.pages.html import Html, render_tag
 
 

@@ -17,7 +17,7 @@ from urllib.parse import quote
 from fastapi import APIRouter, Request
 from fastapi.responses import RedirectResponse, Response
 
-from interlock.approvals.client import check_reason_length
+from interlock.approvals.client.change_client import check_reason_length
 from interlock.core.clock import SystemClock
 from interlock.core.errors import BadInput, InterlockError, NotFound, PolicyDenied
 from interlock.surfaces.auth.approver import require_approver
@@ -44,8 +44,8 @@ from interlock.surfaces.http.pages.style import TIMES_SCRIPT_HEADERS
 
 if TYPE_CHECKING:
     from interlock.agent.team.notes.model import Note
-    from interlock.approvals.state.changes import Change
-    from interlock.approvals.state.follow_ups import PresentState
+    from interlock.approvals.record.changes import Change
+    from interlock.approvals.record.follow_ups import PresentState
     from interlock.core.identity import Principal
 
 _NO_LOGIN_CONFIGURED_TEXT = (

@@ -26,7 +26,7 @@ from interlock.tools.registry import find_tool, validate_tool_arguments
 
 if TYPE_CHECKING:
     from interlock.agent.runtime import Runtime
-    from interlock.approvals.client import ChangeClient
+    from interlock.approvals.client.change_client import ChangeClient
     from interlock.core.settings import Settings
 
 RuntimeOpener = Callable[["Settings", tuple[Path, ...]], AbstractContextManager["Runtime"]]

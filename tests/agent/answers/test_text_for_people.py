@@ -10,7 +10,7 @@ from interlock.agent.incidents.client import IncidentClient
 from interlock.agent.incidents.postmortem import assemble_postmortem
 from interlock.agent.intake.model import Question
 from interlock.agent.intake.quotes import Quote, Upload
-from interlock.approvals.state.decisions import Approver
+from interlock.approvals.gate.decisions import Approver
 from interlock.core.identity import Principal
 from interlock.core.identity.display_names import DisplayNames, load_display_names
 from interlock.core.identity.people import ResolvedPrincipal

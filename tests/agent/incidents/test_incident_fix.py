@@ -18,9 +18,9 @@ from interlock.agent.incidents.recall import describe_past_incident
 from interlock.agent.intake.alerts.alert import extract_alerts
 from interlock.agent.runtime import Runtime
 from interlock.agent.team.memory import IncidentMemory
-from interlock.approvals.framework.model import Target, UndoRequest, WriteIntent
-from interlock.approvals.state.follow_ups import FollowUpStore, Progress
-from interlock.approvals.state.store import ChangeStore, serialize_write_intent
+from interlock.approvals.contract.model import Target, UndoRequest, WriteIntent
+from interlock.approvals.gate.store import ChangeStore, serialize_write_intent
+from interlock.approvals.record.follow_ups import FollowUpStore, Progress
 from interlock.core.clock import SystemClock
 from interlock.core.formats.canonical_json import Digest
 from interlock.core.identity import Principal

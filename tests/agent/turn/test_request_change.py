@@ -21,7 +21,7 @@ from interlock.agent.answers.stored import parse_stored_answer
 from interlock.agent.changes.offers.requests import request_offered_change
 from interlock.agent.runtime import Runtime, open_runtime
 from interlock.agent.turn.change_request import MAX_CHANGES_PER_QUESTION
-from interlock.approvals.state.decisions import Approver
+from interlock.approvals.gate.decisions import Approver
 from interlock.core.identity import Principal
 from interlock.core.identity.people import ResolvedPrincipal
 from interlock.core.messaging.events import Event, ProposalEvent

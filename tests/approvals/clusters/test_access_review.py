@@ -17,11 +17,11 @@ from interlock.approvals.clusters.access_review import (
     SubjectAccessReviewer,
     list_required_permissions,
 )
-from interlock.approvals.framework.action import Action
-from interlock.approvals.framework.context import EMPTY_OBJECT, ObservedState
-from interlock.approvals.framework.model import Assessment
-from interlock.approvals.framework.steps import ActionStep, StepsAction
-from interlock.approvals.framework.writes import (
+from interlock.approvals.contract.action import Action
+from interlock.approvals.contract.context import EMPTY_OBJECT, ObservedState
+from interlock.approvals.contract.model import Assessment
+from interlock.approvals.contract.steps import ActionStep, StepsAction
+from interlock.approvals.contract.writes import (
     Create,
     CreateSilence,
     Delete,
@@ -31,7 +31,7 @@ from interlock.approvals.framework.writes import (
     PullRequestWrite,
     Write,
 )
-from interlock.approvals.policy.effective_policy import (
+from interlock.approvals.gate.rules.effective_policy import (
     ActionScope,
     EffectivePolicy,
     authorize_change_request,

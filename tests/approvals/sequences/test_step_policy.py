@@ -8,7 +8,7 @@ import pytest
 from hypothesis import HealthCheck, given, settings
 from hypothesis import strategies as st
 
-from interlock.approvals.policy.checks import RetryLater
+from interlock.approvals.gate.rules.checks import RetryLater
 from interlock.core.errors import PolicyDenied
 from tests.approvals.tasks.gate import build_edit_step, build_scale_step, build_step, build_task_step
 from tests.support.gate.world import HEADER, RULES

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from interlock.approvals.framework.patches import apply_merge_patch
+from interlock.approvals.clusters.patches import apply_merge_patch
 from interlock.approvals.settings import ApprovalsSettings
 from interlock.core.clusters.discovery import ResourceType
 from tests.support.gate.board import Board, DryRuns

@@ -9,7 +9,7 @@ from concurrent.futures import ThreadPoolExecutor
 import pytest
 
 from interlock.agent.setup.doctor.checks import run_health_checks
-from interlock.approvals.actions.run_task import RunTaskArgs
+from interlock.approvals.tasks.actions.run_task import RunTaskArgs
 from interlock.core.errors import BadInput, InterlockError, PolicyDenied
 from interlock.core.identity import Principal
 from tests.fakes.changing import ANA, BO, CY, DEE

@@ -6,7 +6,7 @@ import pytest
 
 from interlock.agent.answers.offers import describe_change_request
 from interlock.agent.changes.offers.action_list import describe_enabled_actions
-from interlock.approvals.framework.model import Target
+from interlock.approvals.contract.model import Target
 from interlock.approvals.settings import ApprovalsSettings
 from interlock.approvals.tasks.manifests import build_task_manifests
 from interlock.core.clock import format_time

@@ -7,9 +7,9 @@ from dataclasses import replace
 import pytest
 from sqlalchemy import update
 
-from interlock.approvals.review.proposal_builder import ProposalBuilder
+from interlock.approvals.gate.proposal import ChangeRequest
+from interlock.approvals.gate.review.proposal_builder import ProposalBuilder
 from interlock.approvals.settings import ApprovalsSettings
-from interlock.approvals.state.proposal import ChangeRequest
 from interlock.core.errors import BadInput
 from interlock.core.policy.source_access import SourceAccess
 from interlock.core.store import tables

@@ -8,7 +8,7 @@ from datetime import UTC, datetime
 import pytest
 
 from interlock.agent.runtime import open_runtime
-from interlock.approvals.state.decisions import Approver
+from interlock.approvals.gate.decisions import Approver
 from interlock.core.clock import SystemClock
 from interlock.core.errors import PolicyDenied
 from interlock.core.identity import Principal

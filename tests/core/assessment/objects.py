@@ -2,7 +2,7 @@
 
 from copy import deepcopy
 
-from interlock.approvals.framework.patches import apply_merge_patch
+from interlock.approvals.clusters.patches import apply_merge_patch
 from interlock.core.assessment.cluster import ClusterChange
 from interlock.core.assessment.live_objects import LiveObjects
 from interlock.core.assessment.objects import assess_cluster_change

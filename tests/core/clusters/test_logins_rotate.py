@@ -12,9 +12,9 @@ from pathlib import Path
 import pytest
 from pydantic import JsonValue
 
-from interlock.approvals.clusters.previewer import ClusterPreviewer
-from interlock.approvals.execution.mutator import HttpMutator
-from interlock.approvals.framework.errors import ApiStatusError
+from interlock.approvals.contract.errors import ApiStatusError
+from interlock.approvals.gate.execution.mutator import HttpMutator
+from interlock.approvals.gate.previewer import ClusterPreviewer
 from interlock.core.clusters.auth.credential_cache import CredentialCache
 from interlock.core.clusters.connect import resolve_cluster_endpoint
 from interlock.core.clusters.http import HttpTransport

@@ -11,7 +11,7 @@ from datetime import date
 import pytest
 import yaml
 
-from interlock.approvals.forges import archive as forge_archive
+from interlock.approvals.pull_requests.forges import archive as forge_archive
 from interlock.core.errors import BadInput, Unreachable
 from interlock.core.formats.documents import parse_yaml
 from interlock.index.readers import docx

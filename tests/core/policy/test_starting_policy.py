@@ -8,7 +8,7 @@ import pytest
 import yaml
 
 from interlock.agent.setup.doctor.starting_policy import check_starting_policy
-from interlock.approvals.policy.effective_policy import PolicyReloader
+from interlock.approvals.gate.rules.effective_policy import PolicyReloader
 from interlock.approvals.registry import load_all_actions
 from interlock.approvals.settings import ApprovalsSettings
 from interlock.core.audit import AuditLog

@@ -7,9 +7,9 @@ from contextlib import closing, contextmanager
 from dataclasses import dataclass, field
 from typing import Any
 
-from interlock.approvals.clusters.previewer import ClusterPreviewer
-from interlock.approvals.execution.mutator import HttpMutator
-from interlock.approvals.framework.permits import FLUX_KINDS
+from interlock.approvals.gate.execution.mutator import HttpMutator
+from interlock.approvals.gate.permits import FLUX_KINDS
+from interlock.approvals.gate.previewer import ClusterPreviewer
 from interlock.core.clusters.connect import build_cluster_reader_from_url
 from interlock.core.connections.endpoint import Endpoint
 from tests.fakes.custom_kube import CustomKube, Definition, custom_kube

@@ -6,7 +6,7 @@ from typing import Any
 
 import pytest
 
-from interlock.approvals.framework.permits import FLUX_KINDS
+from interlock.approvals.gate.permits import FLUX_KINDS
 from tests.support.acting.stage import Stage
 from tests.support.cluster.binaries import Programs
 

@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from interlock.approvals.execution.sender import SignedSender
-from interlock.approvals.framework.writes import serialize_write
+from interlock.approvals.contract.writes import serialize_write
+from interlock.approvals.gate.execution.sender import SignedSender
 from interlock.core.formats.canonical_json import compute_json_digest
 
 

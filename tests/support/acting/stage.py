@@ -7,15 +7,15 @@ from dataclasses import dataclass, field
 from datetime import timedelta
 from typing import Any
 
-from interlock.approvals.clusters.previewer import ClusterPreviewer
+from interlock.approvals.contract.context import ActionContext, SilenceReads
+from interlock.approvals.contract.model import ApplyResult, EffectStatus, Preconditions, Preview, WriteIntent
+from interlock.approvals.contract.steps import ActionStep
+from interlock.approvals.contract.verification import verify_change_effect
 from interlock.approvals.edit_settings import EditSettings
-from interlock.approvals.execution.mutator import HttpMutator
-from interlock.approvals.execution.sender import Mutator
-from interlock.approvals.framework.context import ActionContext, SilenceReads
-from interlock.approvals.framework.model import ApplyResult, EffectStatus, Preconditions, Preview, WriteIntent
-from interlock.approvals.framework.permits import PERMITS
-from interlock.approvals.framework.steps import ActionStep
-from interlock.approvals.framework.verification import verify_change_effect
+from interlock.approvals.gate.execution.mutator import HttpMutator
+from interlock.approvals.gate.execution.sender import Mutator
+from interlock.approvals.gate.permits import PERMITS
+from interlock.approvals.gate.previewer import ClusterPreviewer
 from interlock.approvals.registry import find_action
 from interlock.core.clock import SystemClock
 from interlock.core.clusters.http import HttpTransport
@@ -295,8 +295,8 @@ def workload(
 
 
 def _through(stage: Stage, kind: str) -> bool:
-    from interlock.approvals.framework.rollouts import check_rollout_status
-    from interlock.approvals.framework.workloads import WORKLOAD_RESOURCES
+    from interlock.approvals.clusters.rollouts import check_rollout_status
+    from interlock.approvals.clusters.workloads import WORKLOAD_RESOURCES
 
     found = stage.reads.get(WORKLOAD_RESOURCES[kind], "web", stage.namespace)
     counted = found.get_int("status", "numberAvailable" if kind == "DaemonSet" else "readyReplicas")
@@ -307,7 +307,7 @@ def _through(stage: Stage, kind: str) -> bool:
 
 def roll(stage: Stage, image: str, kind: str = "Deployment") -> None:
     """Roll out another image of app, as a team's pipeline would."""
-    from interlock.approvals.framework.workloads import WORKLOAD_RESOURCES
+    from interlock.approvals.clusters.workloads import WORKLOAD_RESOURCES
 
     plural = WORKLOAD_RESOURCES[kind].partition(".")[0]
     path = f"/apis/apps/v1/namespaces/{stage.namespace}/{plural}/web"

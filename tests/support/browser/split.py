@@ -15,7 +15,7 @@ import uvicorn
 
 from interlock.agent.runtime import Runtime, open_runtime
 from interlock.approvals.bootstrap import Approvals, open_approval_services
-from interlock.approvals.state.states import TransitionNotAllowed
+from interlock.approvals.gate.states import TransitionNotAllowed
 from interlock.core.audit import AuditLog
 from interlock.core.clock import SystemClock
 from interlock.core.identity import Principal

@@ -5,9 +5,9 @@ from __future__ import annotations
 from dataclasses import replace
 from types import SimpleNamespace
 
-from interlock.approvals.client import ChangeClient
-from interlock.approvals.framework.errors import NotSent
-from interlock.approvals.framework.permits import FLUX_KINDS
+from interlock.approvals.client.change_client import ChangeClient
+from interlock.approvals.contract.errors import NotSent
+from interlock.approvals.gate.permits import FLUX_KINDS
 from interlock.approvals.registry import load_all_actions
 from tests.approvals.tasks.gate import (
     TaskGate,

@@ -9,7 +9,8 @@ from copy import deepcopy
 from dataclasses import dataclass, field
 from typing import Any, Literal
 
-from interlock.approvals.framework.errors import (
+from interlock.approvals.clusters.patches import apply_json_patch, apply_merge_patch
+from interlock.approvals.contract.errors import (
     AlreadyThere,
     ApiStatusError,
     Blocked,
@@ -17,7 +18,6 @@ from interlock.approvals.framework.errors import (
     NotSent,
     OutcomeUnknown,
 )
-from interlock.approvals.framework.patches import apply_json_patch, apply_merge_patch
 from interlock.core.clusters.discovery import ResourceType
 from interlock.core.clusters.object_diff import PROPOSAL_ANNOTATION
 from interlock.core.clusters.objects import KubeObject

@@ -12,20 +12,20 @@ from dataclasses import replace
 from typing import Any
 from unittest.mock import patch
 
-from interlock.approvals.client import ChangeClient
+from interlock.approvals.client.change_client import ChangeClient
 from interlock.approvals.clusters.access_review import NoOpAccessReviewer
-from interlock.approvals.execution import executor, journal, preflight, sender
-from interlock.approvals.execution.executor import Executor
-from interlock.approvals.execution.journal import LEASE_DURATION, SqlStepJournal
-from interlock.approvals.execution.recorder import ExecutionRecorder
-from interlock.approvals.framework.errors import RunInterrupted
-from interlock.approvals.framework.model import Preconditions
-from interlock.approvals.policy import decision
-from interlock.approvals.review import proposal_builder, workflow
-from interlock.approvals.state import store
-from interlock.approvals.state.decisions import Signer, parse_unverified_decision
-from interlock.approvals.state.states import TransitionNotAllowed
-from interlock.approvals.state.store import ChangeStore, ChangeTransaction
+from interlock.approvals.contract.errors import RunInterrupted
+from interlock.approvals.contract.model import Preconditions
+from interlock.approvals.gate import store
+from interlock.approvals.gate.decisions import Signer, parse_unverified_decision
+from interlock.approvals.gate.execution import executor, journal, preflight, sender
+from interlock.approvals.gate.execution.executor import Executor
+from interlock.approvals.gate.execution.journal import LEASE_DURATION, SqlStepJournal
+from interlock.approvals.gate.execution.recorder import ExecutionRecorder
+from interlock.approvals.gate.review import proposal_builder, workflow
+from interlock.approvals.gate.rules import decision
+from interlock.approvals.gate.states import TransitionNotAllowed
+from interlock.approvals.gate.store import ChangeStore, ChangeTransaction
 from interlock.core.clock import format_stored_time
 from interlock.core.errors import PolicyDenied
 
@@ -56,7 +56,7 @@ def requester_by_alias(stack: ExitStack) -> None:
 
 
 def digest_not_compared(stack: ExitStack) -> None:
-    from interlock.approvals.state.proposal import _PROPOSAL_ADAPTER, Proposal
+    from interlock.approvals.gate.proposal import _PROPOSAL_ADAPTER, Proposal
 
     def read(kept: bytes, named: str) -> Any:
         class Believed(Proposal):
@@ -280,13 +280,13 @@ def uncounted(stack: ExitStack) -> None:
 
 
 def no_freeze(stack: ExitStack) -> None:
-    from interlock.approvals.policy import checks
+    from interlock.approvals.gate.rules import checks
 
     _set(stack, checks, "frozen", lambda *_: None)
 
 
 def no_canonical(stack: ExitStack) -> None:
-    from interlock.approvals.policy import checks
+    from interlock.approvals.gate.rules import checks
 
     real = checks.describe_missing_approvals
 

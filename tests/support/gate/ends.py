@@ -7,9 +7,9 @@ from copy import deepcopy
 
 from sqlalchemy import select, update
 
-from interlock.approvals.policy.checks import RetryLater
+from interlock.approvals.gate.rules.checks import RetryLater
+from interlock.approvals.gate.states import TransitionNotAllowed
 from interlock.approvals.registry import find_action
-from interlock.approvals.state.states import TransitionNotAllowed
 from interlock.core.errors import InterlockError
 from interlock.core.store.tables import change as change_table
 from interlock.core.store.tables import outbox

@@ -9,9 +9,9 @@ from typing import Any
 
 from sqlalchemy import delete, insert, select, update
 
-from interlock.approvals.state.changes import Change
-from interlock.approvals.state.decisions import Decision, DecisionVerdict, Signer
-from interlock.approvals.state.proposal import Proposal, parse_and_verify_proposal
+from interlock.approvals.gate.decisions import Decision, DecisionVerdict, Signer
+from interlock.approvals.gate.proposal import Proposal, parse_and_verify_proposal
+from interlock.approvals.record.changes import Change
 from interlock.core.audit.keys import load_or_create_signing_key
 from interlock.core.store.tables import change, change_step, decision, execution
 from tests.support.gate.world import World

@@ -9,14 +9,14 @@ from typing import Any
 
 import yaml
 
-from interlock.approvals.actions.pull_request import build_pull_request_args
-from interlock.approvals.clusters.connector import ClusterConnection
-from interlock.approvals.execution.executor import Credentials, Executor, create_http_mutator
-from interlock.approvals.forges.endpoints import build_forge_write_endpoint
-from interlock.approvals.forges.reads import create_repository_readers
-from interlock.approvals.framework.repositories import Forges
+from interlock.approvals.gate.connector import ClusterConnection
+from interlock.approvals.gate.execution.executor import Credentials, Executor, create_http_mutator
+from interlock.approvals.pull_requests.actions.pull_request import build_pull_request_args
+from interlock.approvals.pull_requests.forges.endpoints import build_forge_write_endpoint
+from interlock.approvals.pull_requests.forges.reads import create_repository_readers
+from interlock.approvals.pull_requests.repositories import Forges
+from interlock.approvals.record.changes import Change
 from interlock.approvals.settings import ForgeSettings
-from interlock.approvals.state.changes import Change
 from interlock.core.connections.endpoint import Endpoint
 from interlock.core.store import Store
 from interlock.tools.iac.drafts.source_editor import PreviewingEditor

@@ -13,7 +13,7 @@ from typing import Any
 from hypothesis import strategies as st
 from hypothesis.stateful import rule
 
-from interlock.approvals.state.states import OPEN_STATES
+from interlock.approvals.gate.states import OPEN_STATES
 from interlock.core.clusters.relations import ManagedBy
 from interlock.core.identity import Principal
 from interlock.core.messaging.chat_threads import Thread

@@ -12,7 +12,7 @@ from typing import Any
 
 from hypothesis.stateful import RuleBasedStateMachine
 
-from interlock.approvals.state.decisions import Approver
+from interlock.approvals.gate.decisions import Approver
 from interlock.core.identity import Principal
 from interlock.core.identity.people import IdentityMap
 from tests.support.gate.board import Key

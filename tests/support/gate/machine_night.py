@@ -15,8 +15,8 @@ from unittest.mock import patch
 
 from hypothesis import strategies as st
 
-from interlock.approvals.policy.night_gate import NightGate
-from interlock.approvals.state.decisions import Approver
+from interlock.approvals.gate.decisions import Approver
+from interlock.approvals.gate.rules.night_gate import NightGate
 from interlock.core.policy import night_rule
 from tests.support.gate.machine import EVENTS, Machine
 from tests.support.gate.machine_draws import BOOKS, event, votes, which

@@ -17,11 +17,11 @@ from unittest.mock import patch
 
 from sqlalchemy import select
 
-from interlock.approvals.execution import sender
-from interlock.approvals.execution.executor import Credentials, create_http_mutator
-from interlock.approvals.forges import reads
-from interlock.approvals.framework import pull_requests
-from interlock.approvals.state.changes import Change
+from interlock.approvals.gate.execution import sender
+from interlock.approvals.gate.execution.executor import Credentials, create_http_mutator
+from interlock.approvals.pull_requests import action as pull_requests
+from interlock.approvals.pull_requests.forges import reads
+from interlock.approvals.record.changes import Change
 from interlock.core.errors import InterlockError
 from interlock.core.store.tables import change as changes
 from tests.fakes.forges import KINDS, Forge, Pull, forge_server

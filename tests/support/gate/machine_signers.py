@@ -15,9 +15,9 @@ from unittest.mock import patch
 
 from hypothesis import strategies as st
 
-from interlock.approvals.execution import preflight
-from interlock.approvals.policy import checks, places
-from interlock.approvals.policy.effective_policy import EffectivePolicy
+from interlock.approvals.gate.execution import preflight
+from interlock.approvals.gate.rules import checks, places
+from interlock.approvals.gate.rules.effective_policy import EffectivePolicy
 from interlock.core.policy import changes
 from interlock.core.policy.change_rules import Place
 from tests.support.gate.machine import EVENTS, Machine

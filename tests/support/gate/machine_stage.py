@@ -17,10 +17,10 @@ from typing import Any
 
 from sqlalchemy import Connection
 
-from interlock.approvals.client import ChangeClient
-from interlock.approvals.execution.executor import Credentials, Executor
-from interlock.approvals.policy.effective_policy import EffectivePolicy
-from interlock.approvals.review.workflow import ApprovalWorkflow
+from interlock.approvals.client.change_client import ChangeClient
+from interlock.approvals.gate.execution.executor import Credentials, Executor
+from interlock.approvals.gate.review.workflow import ApprovalWorkflow
+from interlock.approvals.gate.rules.effective_policy import EffectivePolicy
 from interlock.core.connections.endpoint import Endpoint
 from interlock.core.errors import InterlockError, Unreachable
 from interlock.core.policy.cedar import CedarPolicy

@@ -13,7 +13,7 @@ from typing import Any
 
 from sqlalchemy import select
 
-from interlock.approvals.state.states import TRANSITIONS
+from interlock.approvals.gate.states import TRANSITIONS
 from interlock.core.store import Store
 from interlock.core.store.tables import audit
 from tests.support.gate.board import Key

@@ -6,8 +6,8 @@ from dataclasses import replace
 from typing import Any
 
 from interlock.approvals.clusters.alert_confirmation import AlertConfirmation
-from interlock.approvals.clusters.connector import ClusterConnection
-from interlock.approvals.state.changes import Change
+from interlock.approvals.gate.connector import ClusterConnection
+from interlock.approvals.record.changes import Change
 from interlock.core.policy.activation import activate_policy_bundle, load_active_bundle
 from interlock.core.policy.signatures import NO_PREVIOUS_DIGEST
 from tests.support.gate.world import HEADER, RULES, World

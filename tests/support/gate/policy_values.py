@@ -7,10 +7,10 @@ from dataclasses import dataclass, field, replace
 from datetime import UTC, datetime, timedelta
 from typing import Any
 
-from interlock.approvals.framework.model import Preconditions, Target
-from interlock.approvals.policy.effective_policy import EffectivePolicy
-from interlock.approvals.state.decisions import Approver, Decision
-from interlock.approvals.state.proposal import Proposal
+from interlock.approvals.contract.model import Preconditions, Target
+from interlock.approvals.gate.decisions import Approver, Decision
+from interlock.approvals.gate.proposal import Proposal
+from interlock.approvals.gate.rules.effective_policy import EffectivePolicy
 from interlock.core.authorization import POLICY_ERROR_RULE, AuthzDecision, AuthzRequest
 from interlock.core.formats.canonical_json import Digest
 from interlock.core.identity import Principal

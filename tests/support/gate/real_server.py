@@ -11,11 +11,11 @@ from pathlib import Path
 from typing import Any
 
 from interlock.approvals.clusters.access_review import SubjectAccessReviewer
-from interlock.approvals.clusters.connector import ClusterConnection
-from interlock.approvals.clusters.previewer import ClusterPreviewer
-from interlock.approvals.execution.executor import Credentials, Executor
-from interlock.approvals.execution.mutator import HttpMutator
-from interlock.approvals.state.changes import Change
+from interlock.approvals.gate.connector import ClusterConnection
+from interlock.approvals.gate.execution.executor import Credentials, Executor
+from interlock.approvals.gate.execution.mutator import HttpMutator
+from interlock.approvals.gate.previewer import ClusterPreviewer
+from interlock.approvals.record.changes import Change
 from interlock.core.clusters.http import HttpTransport
 from interlock.core.connections.endpoint import Endpoint
 from interlock.core.store import Store

@@ -6,9 +6,9 @@ import threading
 from collections.abc import Callable
 from typing import Any
 
-from interlock.approvals.execution.journal import LEASE_DURATION
-from interlock.approvals.execution.recorder import MAX_IN_FLIGHT_TIME
-from interlock.approvals.state.changes import Change
+from interlock.approvals.gate.execution.journal import LEASE_DURATION
+from interlock.approvals.gate.execution.recorder import MAX_IN_FLIGHT_TIME
+from interlock.approvals.record.changes import Change
 from tests.support.gate.world import World
 
 WEB = ("deployments.apps", "shop", "web")

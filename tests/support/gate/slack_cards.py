@@ -16,8 +16,8 @@ from pathlib import Path
 
 import yaml
 
-from interlock.approvals.clusters.previewer import ClusterPreviewer
-from interlock.approvals.edits.manifests import build_starting_section
+from interlock.approvals.clusters.edits.manifests import build_starting_section
+from interlock.approvals.gate.previewer import ClusterPreviewer
 from interlock.approvals.settings import ApprovalsSettings
 from interlock.core.connections.endpoint import Endpoint
 from interlock.core.errors import InterlockError

@@ -10,16 +10,16 @@ from typing import Any
 
 import yaml
 
-from interlock.approvals.client import ChangeClient
+from interlock.approvals.client.change_client import ChangeClient
 from interlock.approvals.clusters.access_review import Access
-from interlock.approvals.clusters.connector import ClusterConnection
-from interlock.approvals.execution.executor import Credentials, Executor
-from interlock.approvals.framework.context import ActionContext
-from interlock.approvals.policy.effective_policy import PolicyReloader
-from interlock.approvals.review.workflow import ApprovalWorkflow
-from interlock.approvals.state.changes import Change
-from interlock.approvals.state.decisions import Approver, DecisionVerdict, Signer
-from interlock.approvals.state.store import ChangeStore
+from interlock.approvals.contract.context import ActionContext
+from interlock.approvals.gate.connector import ClusterConnection
+from interlock.approvals.gate.decisions import Approver, DecisionVerdict, Signer
+from interlock.approvals.gate.execution.executor import Credentials, Executor
+from interlock.approvals.gate.review.workflow import ApprovalWorkflow
+from interlock.approvals.gate.rules.effective_policy import PolicyReloader
+from interlock.approvals.gate.store import ChangeStore
+from interlock.approvals.record.changes import Change
 from interlock.approvals.worker import Worker
 from interlock.core.audit import AuditLog
 from interlock.core.audit.keys import load_or_create_signing_key

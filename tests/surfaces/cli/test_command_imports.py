@@ -40,8 +40,16 @@ SOURCE_MODULES = {
 }
 UNUSED_MODULES_BY_COMMAND = {
     "logs": {*SOURCE_MODULES, "numpy", "interlock.tools.analysis.changes.timeline"},
-    "search": {*SOURCE_MODULES, "interlock.tools.sources.cloud.model", "interlock.approvals.client"},
-    "values": {*SOURCE_MODULES, "interlock.agent.setup.sources.logs", "interlock.approvals.client"},
+    "search": {
+        *SOURCE_MODULES,
+        "interlock.tools.sources.cloud.model",
+        "interlock.approvals.client.change_client",
+    },
+    "values": {
+        *SOURCE_MODULES,
+        "interlock.agent.setup.sources.logs",
+        "interlock.approvals.client.change_client",
+    },
     "review": {"sqlalchemy", "httpx", "numpy", "interlock.agent.runtime"},
     "proposals": {*SOURCE_MODULES, "numpy", "interlock.agent.setup.sources.logs"},
     "demo": {"interlock.agent.turn.investigate"},

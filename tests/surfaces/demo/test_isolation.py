@@ -5,7 +5,7 @@ import shutil
 import pytest
 
 from interlock.agent.runtime import open_runtime
-from interlock.approvals.state.decisions import Approver
+from interlock.approvals.gate.decisions import Approver
 from interlock.core.clock import SystemClock
 from interlock.core.errors import InterlockError
 from interlock.surfaces.demo.roles import APPROVER, build_role_principal

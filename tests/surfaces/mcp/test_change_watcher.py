@@ -6,7 +6,7 @@ from types import SimpleNamespace
 
 import anyio
 
-from interlock.approvals.state.changes import Change
+from interlock.approvals.record.changes import Change
 from interlock.surfaces.mcp.change_watcher import ChangeWatcher
 
 

@@ -16,7 +16,7 @@ from interlock.agent.changes.advice.prompts import ADVICE_PROMPT
 from interlock.agent.runtime import open_runtime
 from interlock.agent.turn.addressee import ADDRESSEE_PROMPT
 from interlock.agent.turn.pictures import TRANSCRIPTION_PROMPT
-from interlock.approvals.state.decisions import Approver
+from interlock.approvals.gate.decisions import Approver
 from interlock.core.clock import SystemClock
 from interlock.core.identity import Principal
 from interlock.core.identity.people import ResolvedPrincipal

@@ -7,7 +7,7 @@ from datetime import UTC, datetime
 from pathlib import Path
 
 from interlock.agent.runtime import open_runtime
-from interlock.approvals.state.decisions import Approver
+from interlock.approvals.gate.decisions import Approver
 from interlock.core.clock import SystemClock
 from interlock.core.identity import Principal
 from interlock.core.identity.people import ResolvedPrincipal

@@ -13,7 +13,7 @@ from langchain_core.messages import BaseMessage, ToolMessage
 
 from evals.scripted import Says, ScriptedModel
 from interlock.agent.runtime import open_runtime
-from interlock.approvals.state.decisions import Approver
+from interlock.approvals.gate.decisions import Approver
 from interlock.core.errors import PolicyDenied
 from interlock.core.identity import Principal
 from interlock.core.identity.display_names import DisplayNames

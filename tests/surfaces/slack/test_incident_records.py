@@ -13,7 +13,7 @@ from interlock.agent.access.visibility.call_records import build_namespace_call
 from interlock.agent.answers.stored import CALL_RECORDS_FIELD
 from interlock.agent.answers.turns import Turn
 from interlock.agent.incidents.client import IncidentClient
-from interlock.approvals.state.follow_ups import FollowUpStore, Progress
+from interlock.approvals.record.follow_ups import FollowUpStore, Progress
 from interlock.core.clock import SystemClock
 from interlock.core.identity import Principal
 from interlock.core.messaging.chat_threads import Thread

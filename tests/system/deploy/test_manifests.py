@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, Any
 
 import pytest
 
-from interlock.approvals.framework.permits import PERMITS, build_rbac_rules, render_cluster_role_manifest
+from interlock.approvals.gate.permits import PERMITS, build_rbac_rules, render_cluster_role_manifest
 
 if TYPE_CHECKING:
     from .conftest import Manifests
@@ -40,7 +40,7 @@ def granted(role: Json) -> Iterator[tuple[str, str, str]]:
 
 def test_the_role_that_writes_is_generated_from_the_permits(manifests: Manifests) -> None:
     assert (manifests.folder / "writes.yaml").read_text() == render_cluster_role_manifest(), (
-        "run python -m interlock.approvals.framework.permits > deploy/kubernetes/writes.yaml"
+        "run python -m interlock.approvals.gate.permits > deploy/kubernetes/writes.yaml"
     )
 
 

@@ -14,10 +14,10 @@ from typing import TYPE_CHECKING, Any
 import pytest
 
 from interlock.agent.runtime import open_runtime
-from interlock.approvals.clusters.previewer import ClusterPreviewer
-from interlock.approvals.execution.mutator import HttpMutator
-from interlock.approvals.framework.errors import ApiStatusError
-from interlock.approvals.framework.permits import PERMITS, Permit
+from interlock.approvals.contract.errors import ApiStatusError
+from interlock.approvals.gate.execution.mutator import HttpMutator
+from interlock.approvals.gate.permits import PERMITS, Permit
+from interlock.approvals.gate.previewer import ClusterPreviewer
 from interlock.core.clusters.connect import resolve_cluster_endpoint
 from interlock.core.clusters.settings import ClusterSettings
 from interlock.core.identity import Principal

@@ -7,7 +7,7 @@ from contextlib import closing
 import pytest
 from sqlalchemy import JSON, Boolean, Float, Integer, LargeBinary, insert, select, text
 
-from interlock.approvals.state.store import read_signed_decisions
+from interlock.approvals.gate.store import read_signed_decisions
 from interlock.core.audit import AuditLog
 from interlock.core.audit.keys import parse_public_key_pem
 from interlock.core.clock import SystemClock

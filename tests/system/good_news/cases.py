@@ -13,7 +13,7 @@ import yaml
 from evals.places import ROOT
 from interlock.agent.changes.follow_up.pull_request_checks import read_ci_result
 from interlock.agent.changes.follow_up.symptom import check_symptom
-from interlock.approvals.state.follow_ups import SymptomToEnd
+from interlock.approvals.record.follow_ups import SymptomToEnd
 from interlock.replay.manifest import Replay
 from interlock.replay.server import create_replay_server
 from interlock.tools.sources.platforms.settings import FORGES

@@ -14,7 +14,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass, replace
 
-from interlock.approvals.framework.ownership import find_gitops_owner_in_metadata
+from interlock.approvals.clusters.ownership import find_gitops_owner_in_metadata
 from interlock.core.clusters.gitops import (
     ARGO_APPLICATIONS,
     is_listed_by_application,

@@ -34,7 +34,7 @@ from interlock.tools.iac.rendering.basis.setup import DEFAULT_SETUP, EvaluationS
 from interlock.tools.iac.rendering.basis.unknowns import format_placeholders
 
 if TYPE_CHECKING:
-    from interlock.approvals.framework.repositories import Snapshot
+    from interlock.approvals.pull_requests.repositories import Snapshot
     from interlock.tools.iac.terraform.workspaces import Workspaces
 
 _EXCLUDED_PART = "what depends on files that a knowledge source excludes"

@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING
 
 from cachetools import TTLCache
 
-from interlock.approvals.framework.repositories import FileVersions, Forges, Repository, SourceEdit
+from interlock.approvals.pull_requests.repositories import FileVersions, Forges, Repository, SourceEdit
 from interlock.core.content_cache import compute_content_key
 from interlock.core.drafts.preview import AddressChange, ChangePreview
 from interlock.core.process.confined_calls import CONFINED_CALLER, ConfinedCaller, Handler

@@ -12,7 +12,7 @@ import hashlib
 import posixpath
 from collections.abc import Collection, Iterator, Mapping
 
-from interlock.approvals.framework.repositories import Snapshot
+from interlock.approvals.pull_requests.repositories import Snapshot
 from interlock.approvals.settings import TerraformFolder
 from interlock.core.formats.canonical_json import compute_json_digest
 from interlock.core.formats.file_tree import is_in_folder, join_repository_path

@@ -17,7 +17,7 @@ from dataclasses import dataclass, field
 
 import yaml
 
-from interlock.approvals.framework.repositories import Splice
+from interlock.approvals.pull_requests.repositories import Splice
 from interlock.core.formats.documents import MAX_NESTING_DEPTH
 from interlock.core.text.linear_regex import compile_linear
 

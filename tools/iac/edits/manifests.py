@@ -11,7 +11,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import replace
 
-from interlock.approvals.framework.repositories import Snapshot
+from interlock.approvals.pull_requests.repositories import Snapshot
 from interlock.core.clusters.object_diff import FieldChange
 from interlock.core.clusters.objects import KubeObject
 from interlock.core.formats.file_tree import join_repository_path

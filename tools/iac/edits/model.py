@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import dataclass
 
-from interlock.approvals.framework.repositories import Splice, apply_splices
+from interlock.approvals.pull_requests.repositories import Splice, apply_splices
 from interlock.approvals.settings import TerraformFolder
 from interlock.core.assessment.model import ChangeFinding
 from interlock.core.clusters.object_diff import FieldChange

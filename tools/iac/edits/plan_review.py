@@ -11,7 +11,7 @@ import io
 import posixpath
 from dataclasses import replace
 
-from interlock.approvals.framework.repositories import Snapshot, apply_splices
+from interlock.approvals.pull_requests.repositories import Snapshot, apply_splices
 from interlock.approvals.settings import TerraformFolder
 from interlock.core.errors import InterlockError
 from interlock.core.formats.file_tree import join_repository_path

@@ -8,7 +8,7 @@ from collections import Counter
 from collections.abc import Iterator, Sequence
 from functools import cached_property
 
-from interlock.approvals.framework.repositories import Splice
+from interlock.approvals.pull_requests.repositories import Splice
 from interlock.core.clusters.object_diff import FieldChange, diff_objects
 from interlock.core.clusters.objects import KubeObject
 from interlock.core.errors import BadInput

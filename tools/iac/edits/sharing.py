@@ -12,7 +12,7 @@ from collections.abc import Iterator, Sequence
 from contextlib import suppress
 from dataclasses import replace
 
-from interlock.approvals.framework.repositories import Snapshot, matches_repository_name
+from interlock.approvals.pull_requests.repositories import Snapshot, matches_repository_name
 from interlock.core.clusters.objects import KubeObject
 from interlock.core.errors import BadInput
 from interlock.core.formats.deployment_files import KUSTOMIZATION_FILE_NAMES

@@ -14,7 +14,7 @@ from dataclasses import dataclass, replace
 
 from pydantic import JsonValue
 
-from interlock.approvals.framework.repositories import Snapshot, Splice, apply_splices
+from interlock.approvals.pull_requests.repositories import Snapshot, Splice, apply_splices
 from interlock.approvals.settings import TerraformFolder
 from interlock.core.clusters.object_diff import FieldChange
 from interlock.core.clusters.objects import KubeObject

@@ -9,8 +9,8 @@ from contextlib import suppress
 from dataclasses import dataclass, replace
 from functools import cache, partial
 
-from interlock.approvals.framework.ownership import find_gitops_owner_in_metadata
-from interlock.approvals.framework.repositories import (
+from interlock.approvals.clusters.ownership import find_gitops_owner_in_metadata
+from interlock.approvals.pull_requests.repositories import (
     Forges,
     Repository,
     matches_repository_name,

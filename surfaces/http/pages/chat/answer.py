@@ -15,7 +15,7 @@ from interlock.agent.answers.turns import Turn
 from interlock.agent.changes.follow_up.report import TURN_KEY_PREFIX
 from interlock.agent.changes.offers.steps import format_offer_steps
 from interlock.agent.intake.model import read_stored_question
-from interlock.approvals.state.changes import Change
+from interlock.approvals.record.changes import Change
 from interlock.core.formats.json_view import JsonView
 from interlock.core.identity.display_names import DisplayNames
 from interlock.surfaces.answers import split_sentences

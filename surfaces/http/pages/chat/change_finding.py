@@ -19,7 +19,7 @@ from interlock.surfaces.http.pages.layout import render_section
 
 if TYPE_CHECKING:
     from interlock.agent.runtime import Runtime
-    from interlock.approvals.state.changes import Change
+    from interlock.approvals.record.changes import Change
     from interlock.core.identity import Principal
 
 

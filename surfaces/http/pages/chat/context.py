@@ -23,7 +23,7 @@ from interlock.agent.answers.turns import Turn
 from interlock.agent.intake.model import Question
 from interlock.agent.runtime import Runtime
 from interlock.agent.team.notes.reader import read_proposal_state
-from interlock.approvals.state.changes import Change
+from interlock.approvals.record.changes import Change
 from interlock.core.clock import SystemClock, parse_time
 from interlock.core.errors import Forbidden, InterlockError, NotFound
 from interlock.core.formats.json_view import JsonView, view_json
@@ -50,7 +50,7 @@ from interlock.surfaces.http.questions import QuestionRunner
 from interlock.surfaces.serve_settings import LinkSettings
 
 if TYPE_CHECKING:
-    from interlock.approvals.client import ChangeClient
+    from interlock.approvals.client.change_client import ChangeClient
 
 HTML_MEDIA_TYPE = "text/html; charset=utf-8"
 MAX_TURNS, MAX_CHANGES = 10_000, 50

@@ -14,7 +14,7 @@ from pydantic import JsonValue
 from interlock.agent.answers.answer import Shown
 from interlock.agent.answers.used_pages import put_used_pages_first
 from interlock.agent.runtime import Runtime
-from interlock.approvals.framework.ownership import find_gitops_owner_in_metadata
+from interlock.approvals.clusters.ownership import find_gitops_owner_in_metadata
 from interlock.core.clusters.objects import KubeObject
 from interlock.core.errors import InterlockError
 from interlock.core.evidence.model import Evidence, ObjectLocator

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from urllib.parse import quote
 
-from interlock.approvals.state.changes import Change
+from interlock.approvals.record.changes import Change
 from interlock.core.clock import parse_time
 from interlock.core.formats.json_view import JsonView
 from interlock.surfaces.change_summary import summarize_request

@@ -18,7 +18,7 @@ from fastapi.responses import RedirectResponse, Response
 from interlock.agent.changes.offers.steps import format_offer_path
 from interlock.agent.incidents.answers import load_triage_turn
 from interlock.agent.incidents.client import IncidentClient
-from interlock.approvals.state.changes import Change
+from interlock.approvals.record.changes import Change
 from interlock.core.errors import NotFound, PolicyDenied
 from interlock.core.store.conversations import format_turn_reference
 from interlock.surfaces.auth.authn import Caller

@@ -17,8 +17,8 @@ from interlock.core.store import Store
 from interlock.surfaces.change_summary import describe_requested_action
 
 if TYPE_CHECKING:
-    from interlock.approvals.client import ChangeClient
-    from interlock.approvals.state.changes import Change
+    from interlock.approvals.client.change_client import ChangeClient
+    from interlock.approvals.record.changes import Change
 
 _UNCOVERED_REASON = "reason (not covered by the audit log)"
 CHANGE_FIELD_WORDING = f"request target {_UNCOVERED_REASON} {CHANGED_REASON.text}"

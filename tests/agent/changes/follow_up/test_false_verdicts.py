@@ -9,8 +9,8 @@ import pytest
 
 from interlock.agent.changes.follow_up.follower import ChangeFollower
 from interlock.agent.changes.follow_up.side_effects import check_touched_workloads
+from interlock.approvals.record.follow_ups import Progress
 from interlock.approvals.settings import ApprovalsSettings
-from interlock.approvals.state.follow_ups import Progress
 from interlock.core.clock import FixedClock, format_time
 from interlock.core.identity import Principal
 from interlock.surfaces.slack.change_status import describe_setback

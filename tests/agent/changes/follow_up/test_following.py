@@ -17,9 +17,9 @@ from interlock.agent.intake.alerts.alert import Alert
 from interlock.agent.runtime import Runtime
 from interlock.agent.team.notes.confirmation import confirm_note
 from interlock.agent.team.notes.reader import NoteReader
-from interlock.approvals.state.changes import Change
-from interlock.approvals.state.follow_ups import SymptomToEnd
-from interlock.approvals.state.store import ChangeStore
+from interlock.approvals.gate.store import ChangeStore
+from interlock.approvals.record.changes import Change
+from interlock.approvals.record.follow_ups import SymptomToEnd
 from interlock.core.clock import FixedClock, SystemClock
 from interlock.core.identity import Principal
 from interlock.core.messaging.leased_jobs import JobQueue

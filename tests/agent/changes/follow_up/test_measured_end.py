@@ -12,9 +12,9 @@ from datetime import UTC, datetime, timedelta
 import pytest
 
 from interlock.agent.changes.follow_up.follower import ChangeFollower
-from interlock.approvals.state.endings import Ending
-from interlock.approvals.state.follow_ups import FollowUpStore, SymptomToEnd
-from interlock.approvals.state.symptoms import MeasuredSymptom, SymptomProbe, SymptomSample
+from interlock.approvals.record.endings import Ending
+from interlock.approvals.record.follow_ups import FollowUpStore, SymptomToEnd
+from interlock.approvals.record.symptoms import MeasuredSymptom, SymptomProbe, SymptomSample
 from interlock.core.clock import FixedClock, format_time
 from tests.fakes.http_service import Reply
 from tests.fakes.small_cluster import edited, pod_name

@@ -9,7 +9,7 @@ from interlock.agent.access.visibility.audience import can_see_answer
 from interlock.agent.changes.follow_up.measurement import measure_baseline
 from interlock.agent.changes.follow_up.report import list_follow_up_turns
 from interlock.agent.changes.follow_up.worker import FollowUpWorker
-from interlock.approvals.state.symptoms import SymptomProbe
+from interlock.approvals.record.symptoms import SymptomProbe
 from interlock.core.clock import FixedClock
 from interlock.core.errors import NotFound
 from interlock.core.identity import Principal

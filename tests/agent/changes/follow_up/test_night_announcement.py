@@ -9,7 +9,7 @@ import pytest
 
 from interlock.agent.changes.follow_up.worker import FollowUpWorker
 from interlock.agent.runtime import Runtime
-from interlock.approvals.state.decisions import Approver
+from interlock.approvals.gate.decisions import Approver
 from interlock.core.clock import FixedClock, SystemClock
 from interlock.core.identity import Principal
 from interlock.core.messaging.chat_threads import Thread

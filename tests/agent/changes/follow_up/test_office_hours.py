@@ -10,7 +10,7 @@ from pydantic import ValidationError
 
 from interlock.agent.changes.follow_up.follower import MAX_FOLLOW_UP_DURATION, ChangeFollower
 from interlock.agent.changes.follow_up.reminder import compute_reminder_time
-from interlock.approvals.state.follow_ups import Progress, SymptomToEnd
+from interlock.approvals.record.follow_ups import Progress, SymptomToEnd
 from interlock.core.clock import FixedClock
 from interlock.core.identity import Principal
 from interlock.core.policy.bundle import load_policy_bundle

@@ -8,12 +8,12 @@ import pytest
 
 from evals.scripted import ScriptedModel
 from interlock.agent.changes.offers.requests import request_offered_change
-from interlock.approvals.notify import ChangeNotifications
-from interlock.approvals.review.night_approval import record_overdue_reviews
-from interlock.approvals.state.decisions import Decision, SignedDecision
-from interlock.approvals.state.follow_ups import FollowUpStore, Progress
-from interlock.approvals.state.night_approvals import NightApproval, insert_night_approval
-from interlock.approvals.state.store import ChangeStore
+from interlock.approvals.client.notify import ChangeNotifications
+from interlock.approvals.gate.decisions import Decision, SignedDecision
+from interlock.approvals.gate.review.night_approval import record_overdue_reviews
+from interlock.approvals.gate.store import ChangeStore
+from interlock.approvals.record.follow_ups import FollowUpStore, Progress
+from interlock.approvals.record.night_approvals import NightApproval, insert_night_approval
 from interlock.core.clock import FixedClock, SystemClock
 from interlock.core.identity import Principal
 from interlock.core.messaging.chat_threads import Thread

@@ -5,7 +5,7 @@ from datetime import timedelta
 import pytest
 from sqlalchemy import update
 
-from interlock.approvals.state.follow_ups import SymptomToEnd
+from interlock.approvals.record.follow_ups import SymptomToEnd
 from interlock.core.store.tables import change as change_table
 from tests.support.fix_threads import (  # noqa: F401 - a fixture
     BROKEN,

@@ -14,7 +14,7 @@ from interlock.agent.changes.follow_up.symptom import (
     check_symptom,
     classify_symptom_state,
 )
-from interlock.approvals.state.follow_ups import Progress, SymptomToEnd
+from interlock.approvals.record.follow_ups import Progress, SymptomToEnd
 from interlock.core.clusters.objects import ObjectRef
 from interlock.core.formats.json_view import JsonView
 from interlock.tools.analysis.diagnose.problem import Problem, Symptom

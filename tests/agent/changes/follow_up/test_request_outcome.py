@@ -10,7 +10,7 @@ from evals.scripted import Says, ScriptedModel
 from interlock.agent.changes.follow_up.worker import FollowUpWorker
 from interlock.agent.changes.offers.requests import request_offered_change
 from interlock.agent.runtime import open_runtime
-from interlock.approvals.state.decisions import Approver
+from interlock.approvals.gate.decisions import Approver
 from interlock.core.clock import FixedClock, SystemClock
 from interlock.core.errors import BadInput, InterlockError, PolicyDenied
 from interlock.core.identity import Principal

@@ -6,7 +6,7 @@ import pytest
 
 from evals.scripted import Says, ScriptedModel
 from interlock.agent.changes.follow_up.worker import FollowUpWorker
-from interlock.approvals.notify import ChangeNotifications
+from interlock.approvals.client.notify import ChangeNotifications
 from interlock.core.clock import FixedClock, SystemClock
 from interlock.core.messaging.chat_threads import Thread
 from interlock.core.messaging.thread_store import ThreadStore

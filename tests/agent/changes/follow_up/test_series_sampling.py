@@ -10,7 +10,7 @@ import pytest
 
 from interlock.agent.changes.follow_up.outcome import SymptomTimeouts
 from interlock.agent.changes.follow_up.series import SymptomSeries
-from interlock.approvals.state.symptoms import SymptomProbe, SymptomSample
+from interlock.approvals.record.symptoms import SymptomProbe, SymptomSample
 
 WRITTEN_AT = datetime(2026, 1, 1, tzinfo=UTC)
 PROBE = SymptomProbe(title="waiting orders", query="orders_waiting", at_most=10)

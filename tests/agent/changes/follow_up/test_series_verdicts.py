@@ -19,7 +19,7 @@ from interlock.agent.changes.follow_up.report import list_follow_up_turns
 from interlock.agent.incidents.client import IncidentClient
 from interlock.agent.incidents.fix import infer_incident_fix
 from interlock.agent.incidents.incident import IncidentEvent
-from interlock.approvals.state.follow_ups import FollowUpStore, SymptomToEnd
+from interlock.approvals.record.follow_ups import FollowUpStore, SymptomToEnd
 from interlock.core.clock import FixedClock
 from interlock.core.identity import Principal
 from interlock.core.store import tables

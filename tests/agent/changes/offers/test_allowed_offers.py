@@ -9,7 +9,7 @@ from interlock.agent.changes.offers.action_list import describe_enabled_actions
 from interlock.agent.changes.offers.fix_tool import build_fix_args_model
 from interlock.agent.intake.model import Question
 from interlock.agent.llm.prompts import build_system_prompt
-from interlock.approvals.edits.manifests import build_starting_section
+from interlock.approvals.clusters.edits.manifests import build_starting_section
 from interlock.approvals.settings import ApprovalsSettings
 from tests.support.demo_runtime import ask, opened, settings_in
 from tests.support.measured_fixes import Shop

@@ -15,8 +15,8 @@ from interlock.agent.changes.offers.requests import request_offered_change
 from interlock.agent.intake.model import Question
 from interlock.agent.runtime import open_runtime
 from interlock.agent.turn.change_request import list_recent_change_events
-from interlock.approvals.state.decisions import Approver
-from interlock.approvals.state.follow_ups import FollowUpStore
+from interlock.approvals.gate.decisions import Approver
+from interlock.approvals.record.follow_ups import FollowUpStore
 from interlock.core.clock import SystemClock
 from interlock.core.errors import PolicyDenied
 from interlock.core.identity import Principal

@@ -18,8 +18,8 @@ import pytest
 from mcp import Client
 
 from evals.prove.alerting import until
-from interlock.approvals.framework.model import Target, UndoRequest, WriteIntent
-from interlock.approvals.state.store import ChangeStore, serialize_write_intent
+from interlock.approvals.contract.model import Target, UndoRequest, WriteIntent
+from interlock.approvals.gate.store import ChangeStore, serialize_write_intent
 from interlock.core.clock import SystemClock
 from interlock.core.formats.canonical_json import Digest
 from tests.support.browser.served import serving

@@ -12,7 +12,7 @@ from hypothesis import strategies as st
 from evals.scripted import Says, ScriptedModel
 from interlock.agent.answers.stored import parse_stored_answer
 from interlock.agent.llm.commands.kubectl import parse_kubectl_command
-from interlock.approvals.edits.manifests import build_starting_section
+from interlock.approvals.clusters.edits.manifests import build_starting_section
 from tests.support.demo_runtime import ROLLBACK, WHY, ask, opened, settings_in
 from tests.support.investigating import investigate_first
 

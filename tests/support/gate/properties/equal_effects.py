@@ -8,7 +8,7 @@ from __future__ import annotations
 from dataclasses import replace
 from random import Random
 
-from interlock.approvals.framework.field_merge import compute_fields
+from interlock.approvals.clusters.field_merge import compute_fields
 from interlock.core.clusters.object_diff import normalize_object
 from interlock.core.errors import BadInput, PolicyDenied
 from tests.approvals.tasks.gate import build_step

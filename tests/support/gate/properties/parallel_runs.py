@@ -11,7 +11,7 @@ from functools import cache
 from itertools import permutations
 from random import Random
 
-from interlock.approvals.policy.checks import RetryLater
+from interlock.approvals.gate.rules.checks import RetryLater
 from tests.approvals.tasks.gate import build_step
 from tests.support.gate.action_cases import WEB
 from tests.support.gate.board import Writes

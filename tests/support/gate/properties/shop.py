@@ -8,9 +8,9 @@ from copy import deepcopy
 from dataclasses import dataclass
 from types import SimpleNamespace
 
-from interlock.approvals.client import ChangeClient
-from interlock.approvals.edits.arguments import get_kind_name
-from interlock.approvals.edits.manifests import build_starting_section
+from interlock.approvals.client.change_client import ChangeClient
+from interlock.approvals.clusters.edits.arguments import get_kind_name
+from interlock.approvals.clusters.edits.manifests import build_starting_section
 from interlock.approvals.settings import ApprovalsSettings
 from interlock.core.clusters.discovery import ResourceType
 from interlock.core.clusters.object_diff import normalize_object

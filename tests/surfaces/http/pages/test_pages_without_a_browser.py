@@ -222,7 +222,7 @@ def test_a_halt_is_said_above_the_list(pages_service: Any, bo: httpx.Client) -> 
     finally:
         from datetime import UTC, datetime
 
-        from interlock.approvals.state.decisions import Approver
+        from interlock.approvals.gate.decisions import Approver
         from interlock.core.identity import Principal
         from interlock.core.identity.people import ResolvedPrincipal
 

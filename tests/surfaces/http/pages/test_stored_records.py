@@ -8,8 +8,8 @@ import pytest
 from starlette.testclient import TestClient
 
 from interlock.agent.access.visibility.call_records import add_call_records, build_namespace_call
-from interlock.approvals.state.decisions import Approver
-from interlock.approvals.state.follow_ups import FollowUpStore, PresentState, Progress
+from interlock.approvals.gate.decisions import Approver
+from interlock.approvals.record.follow_ups import FollowUpStore, PresentState, Progress
 from interlock.core.clock import SystemClock
 from interlock.core.clusters.read_tracking import ObjectNames
 from interlock.core.identity import Principal

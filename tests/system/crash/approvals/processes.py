@@ -29,8 +29,8 @@ LOADED = (
     "cryptography.hazmat.primitives.asymmetric.ed25519",
     "cryptography.hazmat.primitives.serialization",
     "interlock.core.policy.cedar",
-    "interlock.approvals.forges.endpoints",
-    "interlock.approvals.forges.reads",
+    "interlock.approvals.pull_requests.forges.endpoints",
+    "interlock.approvals.pull_requests.forges.reads",
     "interlock.core.assessment.objects",
     "tests.system.crash.approvals.preload",
 )

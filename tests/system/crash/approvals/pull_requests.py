@@ -17,7 +17,7 @@ from pathlib import Path
 
 import httpx
 
-from interlock.approvals.actions.pull_request import build_pull_request_args
+from interlock.approvals.pull_requests.actions.pull_request import build_pull_request_args
 from tests.fakes.forges import REPOSITORY
 from tests.support.cluster.harness import KubeCluster
 from tests.support.database.postgres import Postgres

@@ -10,8 +10,8 @@ from dataclasses import dataclass, field
 from datetime import UTC, datetime
 from typing import Literal
 
-from interlock.approvals.state.changes import Change
-from interlock.approvals.state.decisions import Approver
+from interlock.approvals.gate.decisions import Approver
+from interlock.approvals.record.changes import Change
 from interlock.core.audit import AuditLog
 from interlock.core.errors import StoreFailed
 from interlock.core.identity import Principal

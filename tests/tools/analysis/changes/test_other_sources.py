@@ -11,7 +11,7 @@ import pytest
 from evals.runner import answered
 from interlock.agent.access.visibility.audience import can_see_answer
 from interlock.agent.runtime import open_runtime
-from interlock.approvals.state.decisions import Approver
+from interlock.approvals.gate.decisions import Approver
 from interlock.core.clock import FixedClock
 from interlock.core.identity import Principal
 from interlock.core.identity.people import ResolvedPrincipal

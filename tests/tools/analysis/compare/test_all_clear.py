@@ -10,7 +10,7 @@ from mcp import Client
 from evals.runner import answered
 from evals.scripted import Says, ScriptedModel
 from interlock.agent.changes.follow_up.symptom import check_symptom
-from interlock.approvals.state.follow_ups import SymptomToEnd
+from interlock.approvals.record.follow_ups import SymptomToEnd
 from interlock.core.identity import Principal
 from interlock.surfaces.http.pages.chat.current_problems import CurrentProblemsCache
 from interlock.surfaces.http.pages.chat.home import render_current_problems

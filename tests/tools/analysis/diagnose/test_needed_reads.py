@@ -8,7 +8,7 @@ import pytest
 from evals.runner import answered
 from interlock.agent.changes.follow_up.symptom import check_symptom
 from interlock.agent.runtime import open_runtime
-from interlock.approvals.state.follow_ups import SymptomToEnd
+from interlock.approvals.record.follow_ups import SymptomToEnd
 from interlock.core.identity import Principal
 from interlock.core.settings import Settings
 from interlock.replay.kube_api.api import ReplayState, handle_api_request

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import Any
 
-from interlock.approvals.framework.repositories import Snapshot, apply_splices
+from interlock.approvals.pull_requests.repositories import Snapshot, apply_splices
 from interlock.core.clusters.object_diff import FieldChange
 from interlock.core.clusters.objects import KubeObject
 from interlock.tools.iac.edits.manifests import build_manifest_edit

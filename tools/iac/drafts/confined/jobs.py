@@ -8,8 +8,12 @@ from functools import lru_cache
 from pathlib import Path
 from typing import override
 
-from interlock.approvals.forges.archive import unpack_snapshot
-from interlock.approvals.framework.repositories import FileVersions, RepositoryArchive, compute_git_blob_hash
+from interlock.approvals.pull_requests.forges.archive import unpack_snapshot
+from interlock.approvals.pull_requests.repositories import (
+    FileVersions,
+    RepositoryArchive,
+    compute_git_blob_hash,
+)
 from interlock.core.drafts.model import Draft
 from interlock.core.drafts.preview import AddressChange, ChangePreview
 from interlock.core.formats.file_tree import Files

@@ -8,7 +8,7 @@ import pytest
 from click.testing import CliRunner
 
 from interlock.agent.answers.turns import Turn
-from interlock.approvals.state.presence import write_heartbeat
+from interlock.approvals.client.presence import write_heartbeat
 from interlock.core.identity import Principal
 from interlock.surfaces.cli.commands.audit import audit
 from tests.agent.incidents.conftest import alert, webhook

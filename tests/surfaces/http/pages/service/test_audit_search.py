@@ -9,7 +9,7 @@ from datetime import UTC, datetime
 import pytest
 from starlette.testclient import TestClient
 
-from interlock.approvals.state.decisions import Approver
+from interlock.approvals.gate.decisions import Approver
 from interlock.core.audit.search import AuditSelection, SearchWord, find_audit_records
 from interlock.core.identity import Principal
 from interlock.core.identity.people import ResolvedPrincipal

@@ -1,0 +1,183 @@
+"""The action that changes fields of one object of a kind that the team has listed."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import replace
+from typing import override
+
+from pydantic import JsonValue
+
+from interlock.approvals.clusters.autoscaling import omit_autoscaled_fields
+from interlock.approvals.clusters.blast_radius import BlastRadius
+from interlock.approvals.clusters.edits.action import (
+    ContentEdit,
+    check_written_fields,
+    require_allowed_content,
+)
+from interlock.approvals.clusters.edits.arguments import PatchObjectArgs
+from interlock.approvals.clusters.edits.content import apply_edit, read_content, require_visible_edit
+from interlock.approvals.clusters.edits.field_rules import WORKLOADS
+from interlock.approvals.clusters.edits.grants import (
+    reject_own_object,
+    require_granted_fields,
+    require_granted_kind,
+)
+from interlock.approvals.clusters.edits.text import read_text_field
+from interlock.approvals.clusters.edits.undo import build_patch_undo
+from interlock.approvals.clusters.field_checks import get_desired_replicas
+from interlock.approvals.clusters.field_merge import iter_patch_operations
+from interlock.approvals.clusters.rollouts import (
+    build_unreplaced_pod_warnings,
+    get_rollout_timeout_timestamp,
+)
+from interlock.approvals.clusters.workloads import (
+    compute_autoscaler_blast_radius,
+    compute_rollout_blast_radius,
+    compute_scaling_blast_radius,
+    list_revision_objects,
+)
+from interlock.approvals.contract.context import ActionContext, ObservedState
+from interlock.approvals.contract.errors import NothingToDo
+from interlock.approvals.contract.model import (
+    EffectStatus,
+    UndoRequest,
+    WriteIntent,
+    build_effect_status,
+)
+from interlock.approvals.contract.writes import Patch
+from interlock.core.clusters.object_diff import Object, diff_objects
+from interlock.core.clusters.objects import KubeObject
+from interlock.core.errors import BadInput
+from interlock.core.formats.canonical_json import Digest, compute_json_digest
+from interlock.core.formats.json_view import JsonView
+
+
+class PatchObject(ContentEdit[PatchObjectArgs]):
+    """Change fields of an object whose kind `approvals.edits` lists.
+
+    The dry run's difference decides the risk. The checks and rules of the named actions apply to their fields.
+    """
+
+    name = "patch-object"
+    title = "Edit an object"
+    effect_description = "the fields are as asked; a workload's rollout is complete and its pods stay Ready"
+    undo_description = "patch-object with the earlier values, or rollout-undo"
+    risks = ("medium", "high")
+    can_end = True
+    args = PatchObjectArgs
+
+    @override
+    def describe_undo(self, args: PatchObjectArgs) -> str:
+        return self.undo_description if args.resource in WORKLOADS else "patch-object with the earlier values"
+
+    @override
+    def read_current_state(self, args: PatchObjectArgs, context: ActionContext) -> ObservedState:
+        grant = require_granted_kind("patch", args, context)
+        live_object = self.fetch_target(args, context)
+        reject_own_object(live_object)
+        require_visible_edit(args, live_object.raw)
+        after = apply_edit(args, live_object.raw)
+        diff = diff_objects(live_object.raw, after)
+        require_granted_fields(args.resource, grant, diff)
+        if not diff:
+            raise NothingToDo(f"{args.target} is already as asked")
+        old_values = {change.dotted_path: change.before for change in diff.changes}
+        if args.resource in WORKLOADS:
+            observed = ObservedState(live_object, old_values, list_revision_objects(context, live_object))
+        elif args.resource == "configmaps":
+            observed = ObservedState(live_object, read_content(live_object.raw), own_fields=old_values)
+        else:  # Of other kinds, it is not known which fields work together.
+            observed = ObservedState(live_object, read_content(live_object.raw))
+        require_allowed_content(args, observed, after, context)
+        return observed
+
+    @override
+    def write(self, args: PatchObjectArgs, observed: ObservedState) -> Patch:
+        operations = iter_patch_operations(observed.object.raw, apply_edit(args, observed.object.raw))
+        return Patch(args.resource, args.namespace, args.name, list(operations), "edit")
+
+    @override
+    def warnings(self, args: PatchObjectArgs, observed: ObservedState) -> tuple[str, ...]:
+        warnings: list[str] = []
+        if args.resource == "configmaps":
+            warnings.append("running pods may need a restart to read this")
+        if "template" in _list_changed_workload_fields(args, observed):
+            warnings += build_unreplaced_pod_warnings(observed.object)
+        if reason := build_patch_undo(args, observed).reason:
+            warnings.append(f"this cannot be undone: {reason}")
+        return tuple(warnings)
+
+    @override
+    def compute_blast_radius(
+        self, args: PatchObjectArgs, observed: ObservedState, context: ActionContext
+    ) -> BlastRadius:
+        changed_fields = _list_changed_workload_fields(args, observed)
+        after = KubeObject(apply_edit(args, observed.object.raw))
+        replicas = get_desired_replicas(after)
+        is_resumed = "paused" in changed_fields and not after.get_bool("spec", "paused")
+        # A new strategy, such as a lower partition, replaces the pods that the old one held back.
+        if replicas and (is_resumed or changed_fields & {"template", "updateStrategy"}):
+            return compute_rollout_blast_radius(context, replace(observed, object=after))
+        if "replicas" in changed_fields:
+            return compute_scaling_blast_radius(context, observed.object, replicas)
+        if after.kind == "HorizontalPodAutoscaler" and (
+            radius := compute_autoscaler_blast_radius(context, after)
+        ):
+            return radius
+        return super().compute_blast_radius(args, observed, context)
+
+    @override
+    def build_verification_marks(
+        self, args: PatchObjectArgs, observed: ObservedState
+    ) -> dict[str, JsonValue]:
+        after = apply_edit(args, observed.object.raw)
+        moves_pods = not _list_changed_workload_fields(args, observed).isdisjoint(
+            {"template", "replicas", "paused"}
+        )
+        return {
+            "rolls_out": moves_pods and not JsonView(after).get_bool("spec", "paused"),
+            "stuck_before": get_rollout_timeout_timestamp(observed.object),
+            "content_before": _compute_content_digest(observed.object, observed.autoscaled_path),
+            "texts_after": _compute_texts_digest(args, after),
+        }
+
+    @override
+    def check_effect(
+        self, args: PatchObjectArgs, context: ActionContext, intent: WriteIntent
+    ) -> EffectStatus:
+        live_object = self.fetch_target(args, context)
+        autoscaled_path = JsonView(intent.marks).get_string_list("autoscaled_path")
+        if _compute_content_digest(live_object, autoscaled_path) == intent.marks["content_before"]:
+            return build_effect_status("failed", f"{live_object} was changed back")
+        if _compute_texts_digest(args, live_object.raw) != intent.marks["texts_after"]:
+            return build_effect_status("failed", f"{live_object} has another text than was asked")
+        return check_written_fields(live_object, args.fields, intent)
+
+    @override
+    def build_undo_request(self, args: PatchObjectArgs, before: ObservedState, digest: Digest) -> UndoRequest:
+        return build_patch_undo(args, before)
+
+
+def _list_changed_workload_fields(args: PatchObjectArgs, observed: ObservedState) -> set[str]:
+    """Return the changed keys of a workload's spec. The set is empty for other kinds."""
+    if args.resource not in WORKLOADS:
+        return set()
+    diff = diff_objects(observed.object.raw, apply_edit(args, observed.object.raw))
+    return {key for change in diff.changes if change.path[0] == "spec" for key in change.path[1:2]}
+
+
+def _compute_content_digest(subject: KubeObject, autoscaled_path: Sequence[str]) -> str:
+    return compute_json_digest(omit_autoscaled_fields(read_content(subject.raw), autoscaled_path))
+
+
+def _compute_texts_digest(args: PatchObjectArgs, document: Object) -> str:
+    try:
+        return compute_json_digest(
+            [read_text_field(dict(document), replacement.field) for replacement in args.replace_text]
+        )
+    except BadInput:
+        return ""
+
+
+ACTIONS = (PatchObject(),)

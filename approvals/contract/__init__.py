@@ -1,0 +1,1 @@
+"""What every action implements and receives: its arguments, preview, writes, context and errors."""

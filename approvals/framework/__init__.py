@@ -1,1 +1,0 @@
-"""The building blocks of actions: base classes, arguments, permitted writes and steps."""

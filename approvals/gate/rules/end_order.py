@@ -1,0 +1,148 @@
+"""Keeps ends nested: a later change of a field goes back no later than an earlier one, or than the pause that it needs.
+
+A change that prolongs another takes that change's place in the order.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator, Sequence
+from contextlib import suppress
+from dataclasses import dataclass, replace
+from datetime import datetime
+
+from interlock.approvals.clusters.ownership import is_pause
+from interlock.approvals.contract.context import ActionContext
+from interlock.approvals.contract.model import Target
+from interlock.approvals.gate.proposal import End, Proposal
+from interlock.approvals.gate.store import ChangeStore
+from interlock.core.errors import BadInput, PolicyDenied
+
+Fields = set[tuple[Target, str]]
+
+
+@dataclass(frozen=True)
+class AwaitedEnd:
+    """A change whose return is still to come."""
+
+    id: str
+    at: datetime
+    end: End
+    fields: Fields
+    deployers: tuple[Target, ...]
+    """What it pauses."""
+
+    def is_inside(self, end: End | None) -> bool:
+        """Return whether it was made after the change with this end. A change that is only planned has no origin."""
+        return end is not None and bool(end.origin) and self.end.origin_record > end.origin_record
+
+    def describe_return(self, end: End | None) -> str:
+        is_needed_pause = end is not None and not set(end.deployers).isdisjoint(self.deployers)
+        effect = "ends its pause" if is_needed_pause else "sets the same field back"
+        if self.is_inside(end):
+            effect = "was made on top of it, and goes back"
+        return f"{self.id} {effect} at {self.at:%Y-%m-%d %H:%M:%S} UTC"
+
+
+def iter_awaited_ends(change_store: ChangeStore, cluster: str) -> Iterator[AwaitedEnd]:
+    for row in change_store.list_ending_changes():
+        if row.cluster != cluster or not (row.ending and row.ending.is_awaited):
+            continue
+        with suppress(PolicyDenied):  # Anyone who can insert rows can store any content.
+            proposal = row.load_proposal()
+            if proposal.end and proposal.id == row.id:
+                fields = list_end_fields(cluster, proposal.end)
+                deployers = list_paused_deployers(cluster, proposal.end)
+                yield AwaitedEnd(row.id, row.ending.at, proposal.end, fields, deployers)
+
+
+def iter_related_ends(
+    change_store: ChangeStore, cluster: str, end: End | None, fields: Fields | None = None
+) -> Iterator[AwaitedEnd]:
+    """Yield the other ends that share a field or a pause with this end, or with the `fields` of a lasting change."""
+    fields = list_end_fields(cluster, end) if end else fields or set()
+    for other in iter_awaited_ends(change_store, cluster):
+        if end and other.end.origin == end.origin:
+            continue
+        shares_pause = end is not None and bool(
+            {*end.deployers} & {*other.deployers}
+            or {*other.end.deployers} & {*list_paused_deployers(cluster, end)}
+        )
+        if shares_pause or any(
+            _is_overlap(field, other_field) for field in fields for other_field in other.fields
+        ):
+            yield other
+
+
+def require_nested_end(change_store: ChangeStore, cluster: str, end: End) -> None:
+    """Raise BadInput if a return at `end.at` would come in the wrong order."""
+    for other in iter_related_ends(change_store, cluster, end):
+        if other.is_inside(end):
+            if end.at < other.at:
+                raise BadInput(other.describe_return(end), hint="name a later end, or first end that change")
+        elif end.at > other.at:
+            is_pause_needed = not set(end.deployers).isdisjoint(other.deployers)
+            rule = "; a change during it is allowed if it ends no later than the pause" * is_pause_needed
+            raise BadInput(
+                other.describe_return(end) + rule,
+                hint=f"name an end up to {other.at:%Y-%m-%dT%H:%M:%SZ}, or first prolong that change",
+            )
+
+
+def require_end_within_pause(pauses: Sequence[AwaitedEnd], until: str) -> None:
+    if pauses and not until:
+        pause = min(pauses, key=lambda pause: pause.at)
+        raise PolicyDenied(
+            f"{pause.id} has paused what deploys it; a change is allowed if it ends no later than the pause",
+            rule="gitops-owned",
+            hint=f"add until={pause.at:%Y-%m-%dT%H:%M:%SZ} or an earlier end, or make a lasting change in Git",
+        )
+
+
+def find_nested_end(change_store: ChangeStore, cluster: str, end: End) -> AwaitedEnd | None:
+    """Return a change that must go back before this one."""
+    return next(
+        (other for other in iter_related_ends(change_store, cluster, end) if other.is_inside(end)), None
+    )
+
+
+def list_live_pauses(
+    change_store: ChangeStore, cluster: str, is_wanted: Callable[[Target], bool] = lambda _: True
+) -> list[AwaitedEnd]:
+    return [
+        replace(other, deployers=deployers)
+        for other in iter_awaited_ends(change_store, cluster)
+        if (deployers := tuple(filter(is_wanted, other.deployers)))
+    ]
+
+
+def open_paused_deployers(context: ActionContext, deployers: Sequence[Target]) -> ActionContext:
+    """Return the context in which what these objects deploy may be changed, for as long as they are paused."""
+    names = tuple((deployer.kind, deployer.namespace, deployer.name) for deployer in deployers)
+    return replace(context, paused_deployers=names)
+
+
+def list_paused_deployers(cluster: str, end: End) -> tuple[Target, ...]:
+    writes = (reversal.write for reversal in end.reversals)
+    return tuple(
+        Target(cluster, write.kind, write.namespace, write.name) for write in writes if is_pause(write)
+    )
+
+
+def list_end_fields(cluster: str, end: End) -> Fields:
+    return {
+        (Target(cluster, reversal.write.kind, reversal.write.namespace, reversal.write.name), path)
+        for reversal in end.reversals
+        for path in reversal.paths
+    }
+
+
+def list_end_targets(proposal: Proposal) -> tuple[Target, ...]:
+    writes = [reversal.write for reversal in proposal.end.reversals] if proposal.end else []
+    targets = {Target(proposal.target.cluster, write.kind, write.namespace, write.name) for write in writes}
+    return tuple(sorted(targets, key=str))
+
+
+def _is_overlap(field: tuple[Target, str], other_field: tuple[Target, str]) -> bool:
+    outer_path, inner_path = sorted((field[1], other_field[1]), key=len)
+    is_within = f"{inner_path}.".startswith((f"{outer_path}.", f"{outer_path}["))
+    return field[0] == other_field[0] and is_within

@@ -1,0 +1,1 @@
+"""Changes to a repository. Interlock opens a pull request, and never merges it."""

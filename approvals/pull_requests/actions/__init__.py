@@ -1,0 +1,1 @@
+"""The actions that open or close a pull request."""

@@ -1,0 +1,193 @@
+"""Turns stored changes into their redacted form for display. It checks only who may see a reason."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Callable, Mapping, Sequence
+from dataclasses import replace
+from functools import cache
+from typing import Any
+
+from pydantic import JsonValue, TypeAdapter
+
+from interlock.approvals.contract.action import Action
+from interlock.approvals.gate.decisions import SignedDecision, parse_unverified_decision
+from interlock.approvals.gate.proposal import ChangeRequest, parse_stored_request
+from interlock.approvals.gate.states import OPEN_STATES
+from interlock.approvals.gate.store import WITHDRAW_EVENT, ChangeRow, ChangeStore
+from interlock.approvals.record.card import parse_stored_card
+from interlock.approvals.record.card_restriction import parse_card_restriction
+from interlock.approvals.record.changes import HIDDEN_REASON_NOTICE, Change, Outcome
+from interlock.approvals.record.follow_ups import FollowUp, FollowUpStore
+from interlock.approvals.record.night_approvals import NightApproval, find_night_approval
+from interlock.approvals.record.undo_links import is_undo_of, list_undo_chain
+from interlock.approvals.record.withdrawals import list_leavers
+from interlock.approvals.registry import find_action
+from interlock.core.errors import BadInput
+from interlock.core.identity import Principal
+from interlock.core.policy.restricted_text import ReaderCheck
+from interlock.core.policy.source_access import SourceAccess
+from interlock.core.redaction import Redactor
+
+
+class ChangeReader:
+    """Reads changes for display, without checking the reader's permissions."""
+
+    def __init__(
+        self, change_store: ChangeStore, redactor: Redactor, can_all_read: ReaderCheck = lambda *_: False
+    ) -> None:
+        self._can_all_read = can_all_read
+        self._change_store = change_store
+        self._redactor = redactor
+
+    def get_redacted_change(self, change_id: str) -> Change:
+        """Return a change, redacted for display."""
+        return self._build_redacted_change(*self._change_store.follow_join(change_id))
+
+    def reveal_reason(self, change: Change, readers: Sequence[Principal]) -> Change:
+        """Return the change with its reason as all these readers may see it."""
+        if change.restricted_reason is None:
+            return change
+        reason = change.restricted_reason.reveal(readers, self._can_all_read)
+        return replace(change, reason=reason or HIDDEN_REASON_NOTICE, is_reason_hidden=reason is None)
+
+    def _build_redacted_change(
+        self,
+        row: ChangeRow,
+        decisions: Sequence[SignedDecision],
+        can_read_source: Callable[[SourceAccess], bool] = lambda _: False,
+        *,
+        shows_addresses: bool = False,
+        may_be_undone: bool = True,
+    ) -> Change:
+        change = build_displayable_change(row, decisions)
+        restriction = parse_card_restriction(row.card)
+        if change.card and restriction:
+            is_reader = all(map(can_read_source, restriction.sources))
+            card = restriction.select_view(change.card, is_reader=is_reader, shows_addresses=shows_addresses)
+            change = replace(change, card=card)
+        args, _ = self._redactor.clean_value(dict(change.args))
+        request = parse_stored_request(row.request)
+        is_undo = bool(request.undoes) and is_undo_of(self._change_store, request, request.undoes)
+        can_be_undone = may_be_undone and change.outcome is not None and change.outcome.can_be_undone
+        undo_ids = list_undo_chain(self._change_store, row) if can_be_undone else []
+        is_undone = len(undo_ids) % 2 == 1
+        return replace(
+            change,
+            args=args if isinstance(args, dict) else {},
+            target=self._redactor.clean_text(change.target),
+            follow_up=self._load_change_follow_up(change),
+            night_approval=self._load_night_approval(change),
+            stopped_by=self._find_stopper(row),
+            cancelled_by=self._find_canceller(row),
+            left_by=list_leavers(self._change_store, row.id) if request.requesters[1:] else (),
+            undoes=request.undoes if is_undo else "",
+            undone_by=undo_ids[-1] if is_undone else "",
+            redone_by=undo_ids[-1] if undo_ids and not is_undone else "",
+        )
+
+    def _find_stopper(self, row: ChangeRow) -> str:
+        if row.state != "FAILED":
+            return ""
+        history = self._change_store.read_history(row.id)
+        withdrawer_ids = (entry.principal for entry in history if entry.event == WITHDRAW_EVENT)
+        return row.cancelled_by or next(filter(str.isprintable, withdrawer_ids), "")
+
+    def _find_canceller(self, row: ChangeRow) -> str:
+        history = self._change_store.read_history(row.id) if row.state in ("REVOKED", *OPEN_STATES) else ()
+        actor_ids = (entry.principal for entry in history if entry.event in (WITHDRAW_EVENT, "revoke"))
+        return next((id for id in actor_ids if id != "interlock" and id.isprintable()), "")
+
+    def _load_night_approval(self, change: Change) -> NightApproval | None:
+        if not any(decision.night_alert for decision in change.decisions):
+            return None
+        with self._change_store.store.read() as connection:
+            approval = find_night_approval(connection, change.id)
+        if approval is None:
+            return None
+        return replace(approval, is_overdue=approval.is_overdue_at(self._change_store.clock.now()))
+
+    def _load_change_follow_up(self, change: Change) -> FollowUp | None:
+        """Return the follow-up of an executed change, or None if it is not executed or has no milestone yet.
+
+        The chat side writes follow-ups, so one must not appear next to a change that people are still
+        reviewing.
+        """
+        is_unsettled_task = change.state == "OUTCOME_UNKNOWN" and change.action == "run-task"
+        if change.state not in ("SUCCEEDED", "FAILED") and not is_unsettled_task:
+            return None
+        progress, _ = FollowUpStore(self._change_store.store, self._change_store.clock).get(change.id)
+        return progress.to_follow_up() if progress.milestones else None
+
+
+def build_displayable_change(row: ChangeRow, decisions: Sequence[SignedDecision]) -> Change:
+    """Convert a stored row to a change with unredacted arguments.
+
+    The decisions are not verified, so use the result only for display.
+
+    Raises BadInput if the row is invalid or cannot be serialised again. Anyone who may add rows can add any
+    content.
+    """
+    try:
+        change = _parse_change_row(row, decisions)
+        # An infinite number or a lone surrogate parses without error, but would later break the whole
+        # response that contains it.
+        json.dumps(change.to_json(), ensure_ascii=False, allow_nan=False).encode()
+        if change.restricted_reason:
+            change.restricted_reason.transform(lambda text: text.encode().decode())
+    except ValueError, OverflowError, RecursionError:
+        raise BadInput(f"{row.id} holds no change that can be shown") from None
+    return change
+
+
+def _parse_change_row(row: ChangeRow, decisions: Sequence[SignedDecision]) -> Change:
+    request = parse_stored_request(row.request)
+    return Change(
+        id=row.id,
+        state=row.state,
+        action=request.action,
+        # Offers find their change by its arguments, and do not have these. Only a source's readers may see a target.
+        args={
+            name: value for name, value in request.args.items() if name not in ("source_files", "seen_target")
+        },
+        cluster=row.cluster,
+        namespace=row.namespace,
+        target=_describe_change_target(request, row),
+        requesters=request.requesters,
+        automated=request.automated,
+        surface=request.surface,
+        conversation=row.conversation,
+        reason=HIDDEN_REASON_NOTICE if request.restricted_reason else request.reason,
+        restricted_reason=request.restricted_reason,
+        is_reason_hidden=request.restricted_reason is not None,
+        break_glass=request.break_glass,
+        requested_at=row.requested_at,
+        digest=row.digest,
+        expires_at=row.expires_at,
+        card=parse_stored_card(row.card) if row.card else None,
+        decisions=tuple(map(parse_unverified_decision, decisions)),
+        note=row.note,
+        ending=row.ending,
+        outcome=_parse_change_outcome(row.outcome) if row.outcome else None,
+    )
+
+
+def _describe_change_target(request: ChangeRequest, row: ChangeRow) -> str:
+    """Describe the target of a request.
+
+    If this version of Interlock cannot parse the request, use the target in the stored approval card.
+    """
+    try:
+        action: Action[Any] = find_action(request.action)
+        return str(action.resolve_target(action.parse_args(request.args)))
+    except BadInput:
+        return str((row.card or {}).get("target") or "what this version does not know")
+
+
+def _parse_change_outcome(outcome: Mapping[str, JsonValue]) -> Outcome:
+    return _get_outcome_type_adapter().validate_python(outcome)
+
+
+@cache
+def _get_outcome_type_adapter() -> TypeAdapter[Outcome]:
+    return TypeAdapter(Outcome)

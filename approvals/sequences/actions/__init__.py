@@ -1,0 +1,1 @@
+"""The action that runs several others as its steps."""

@@ -1,0 +1,1 @@
+"""The action that starts a task."""
