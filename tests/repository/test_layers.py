@@ -28,7 +28,7 @@ def rules(repo_root):
 
 
 def test_the_exceptions_only_shrink(rules):
-    lines = [line for contract in rules.values() for line in contract.get("ignore_imports", "").splitlines()]
+    lines = [line for contract in rules.values() for line in contract.get("ignored_imports", "").splitlines()]
     assert {line.replace("interlock.", "") for line in lines if line} == KNOWN_EXCEPTIONS
 
 

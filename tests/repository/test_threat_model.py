@@ -44,7 +44,7 @@ def test_every_wall_is_in_the_threat_model(page: str, repo_root: Path) -> None:
     gate = repo_root / "tests" / "approvals"
     attack_files = list(gate.glob("test_attacks_*.py"))
     assert attack_files
-    walls = found_in(*attack_files, gate / "execution" / "test_rechecks.py")
+    walls = found_in(*attack_files, gate / "gate/execution/test_rechecks.py")
     assert walls - named_in(page) == set()
 
 

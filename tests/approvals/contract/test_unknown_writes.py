@@ -48,7 +48,7 @@ def test_a_pull_request_is_never_sent_as_one_write() -> None:
 @pytest.mark.filterwarnings("ignore:.*found in sys.modules:RuntimeWarning")
 @pytest.mark.parametrize(
     ("module", "page"),
-    [("docgen", "docs/reference/actions.md"), ("framework.permits", "deploy/kubernetes/writes.yaml")],
+    [("docgen", "docs/reference/actions.md"), ("gate.permits", "deploy/kubernetes/writes.yaml")],
 )
 def test_what_may_be_written_is_told_by_the_command_as_it_stands_in_the_repository(
     module: str, page: str, repo_root: Path, capsys: pytest.CaptureFixture[str]
