@@ -25,6 +25,7 @@ from sqlalchemy.exc import IntegrityError
 
 from interlock.approvals.contract.model import WriteIntent
 from interlock.approvals.gate.decisions import Decision, SignedDecision
+from interlock.approvals.gate.endings import Ending
 from interlock.approvals.gate.proposal import (
     ChangeRequest,
     Proposal,
@@ -32,7 +33,6 @@ from interlock.approvals.gate.proposal import (
     parse_and_verify_proposal,
 )
 from interlock.approvals.gate.states import Event, State, TransitionNotAllowed, get_next_state
-from interlock.approvals.record.endings import Ending
 from interlock.core.audit import AuditLog, Record
 from interlock.core.audit.reasons import build_reason_fields
 from interlock.core.clock import Clock, format_stored_time, parse_time

@@ -13,11 +13,11 @@ from pydantic import JsonValue
 from interlock.approvals.clusters.job_endings import GONE_PHRASE
 from interlock.approvals.clusters.ownership import PAUSE_ACTION
 from interlock.approvals.gate.decisions import Decision
+from interlock.approvals.gate.endings import Ending
 from interlock.approvals.gate.states import OPEN_STATES, State
 from interlock.approvals.pull_requests.repositories import PullRequest
 from interlock.approvals.record.cap_delay import CapDelay
 from interlock.approvals.record.card import Card
-from interlock.approvals.record.endings import Ending
 from interlock.approvals.record.follow_ups import FollowUp
 from interlock.approvals.record.night_approvals import NightApproval
 from interlock.approvals.record.remaining_approvers import RemainingApprovers

@@ -159,7 +159,7 @@ def format_change_details(change: ChangeDocument, *, is_demo: bool = False) -> I
     if change["state"] == "PROPOSED" and (cap_delay := change.get("cap_delay")):
         yield escape_invisible_chars(f"Even if approved, it must wait: {cap_delay['text']}.", multiline=False)
     if change.get("ending"):
-        from interlock.approvals.record.endings import Ending
+        from interlock.approvals.gate.endings import Ending
 
         yield escape_invisible_chars(Ending.model_validate_json(json.dumps(change["ending"])).format_status())
     yield from _format_night_approval(change)

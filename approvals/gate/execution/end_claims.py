@@ -6,11 +6,11 @@ from datetime import datetime
 
 from pydantic import JsonValue
 
+from interlock.approvals.gate.endings import Ending
 from interlock.approvals.gate.proposal import Proposal
 from interlock.approvals.gate.rules.checks import ProposalInvalid
 from interlock.approvals.gate.rules.signed_return import list_reversal_numbers
 from interlock.approvals.gate.store import ChangeTransaction
-from interlock.approvals.record.endings import Ending
 from interlock.core.clock import format_stored_time
 
 

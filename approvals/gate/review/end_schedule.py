@@ -16,6 +16,7 @@ from interlock.approvals.clusters.actions.end_change import END_ACTION
 from interlock.approvals.clusters.ownership import is_pause, is_paused
 from interlock.approvals.gate.connector import ClusterConnector
 from interlock.approvals.gate.decisions import Signer
+from interlock.approvals.gate.endings import Ending
 from interlock.approvals.gate.proposal import ChangeRequest
 from interlock.approvals.gate.review.closing import SYSTEM_ACTOR
 from interlock.approvals.gate.review.remaining_undo import build_undo_columns
@@ -38,7 +39,6 @@ from interlock.approvals.gate.rules.signed_return import (
 from interlock.approvals.gate.states import OPEN_STATES, has_ended_without_write
 from interlock.approvals.gate.store import ChangeRow, ChangeStore
 from interlock.approvals.record.changes import generate_change_id
-from interlock.approvals.record.endings import Ending
 from interlock.approvals.record.reader import build_displayable_change
 from interlock.core.errors import InterlockError, NotFound
 from interlock.core.redaction import Redactor

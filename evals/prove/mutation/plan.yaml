@@ -86,8 +86,8 @@ targets:
     tests: [tests/approvals/clusters/test_started_jobs.py]
   - module: interlock.approvals.client.expected_approvals
     tests: [tests/approvals/client/test_expected_approvals.py]
-  - module: interlock.approvals.record.endings
-    tests: [tests/approvals/record/test_endings.py]
+  - module: interlock.approvals.gate.endings
+    tests: [tests/approvals/gate/test_endings.py]
   - module: interlock.approvals.gate.states
     tests:
       - tests/approvals/gate/test_states.py

@@ -12,6 +12,7 @@ from typing import Any
 import pytest
 
 from interlock.approvals.gate.decisions import SignedDecision, Signer, parse_unverified_decision
+from interlock.approvals.gate.endings import Ending
 from interlock.approvals.gate.proposal import (
     ChangeRequest,
     End,
@@ -30,7 +31,6 @@ from interlock.approvals.record.changes import (
     Outcome,
     generate_change_id,
 )
-from interlock.approvals.record.endings import Ending
 from interlock.approvals.record.follow_ups import FollowUp, Milestone, Stage
 from interlock.approvals.record.night_approvals import NightApproval, NightReview
 from interlock.approvals.record.remaining_approvers import RemainingApprovers

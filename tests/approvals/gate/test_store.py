@@ -12,6 +12,7 @@ from sqlalchemy import insert, select, text, update
 
 from interlock.approvals.contract.model import Target, UndoRequest, WriteIntent
 from interlock.approvals.gate.decisions import Decision, SignedDecision
+from interlock.approvals.gate.endings import Ending
 from interlock.approvals.gate.execution.audit_lookup import (
     count_sent_steps,
     has_claim_record,
@@ -21,7 +22,6 @@ from interlock.approvals.gate.execution.audit_lookup import (
 from interlock.approvals.gate.proposal import ChangeRequest
 from interlock.approvals.gate.states import TransitionNotAllowed
 from interlock.approvals.gate.store import ChangeRow, ChangeStore, parse_write_intent, serialize_write_intent
-from interlock.approvals.record.endings import Ending
 from interlock.core.audit import AuditLog, Record
 from interlock.core.audit.chain import GENESIS, link
 from interlock.core.audit.checkpoint import Checkpoint, Sealer

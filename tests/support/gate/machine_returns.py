@@ -17,11 +17,11 @@ from hypothesis import strategies as st
 from hypothesis.stateful import RuleBasedStateMachine, rule
 from sqlalchemy import update
 
+from interlock.approvals.gate.endings import Ending
 from interlock.approvals.gate.execution import preflight
 from interlock.approvals.gate.reversal import Reversal
 from interlock.approvals.gate.review import end_schedule, returns
 from interlock.approvals.gate.rules import signed_return
-from interlock.approvals.record.endings import Ending
 from interlock.core.clock import format_stored_time, parse_time
 from interlock.core.clusters.object_diff import diff_objects, normalize_object
 from interlock.core.errors import InterlockError

@@ -12,7 +12,7 @@ from datetime import UTC, datetime, timedelta
 import pytest
 
 from interlock.agent.changes.follow_up.follower import ChangeFollower
-from interlock.approvals.record.endings import Ending
+from interlock.approvals.gate.endings import Ending
 from interlock.approvals.record.follow_ups import FollowUpStore, SymptomToEnd
 from interlock.approvals.record.symptoms import MeasuredSymptom, SymptomProbe, SymptomSample
 from interlock.core.clock import FixedClock, format_time

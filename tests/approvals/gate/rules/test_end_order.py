@@ -9,11 +9,11 @@ import pytest
 from interlock.approvals.contract.context import ActionContext
 from interlock.approvals.contract.model import Target
 from interlock.approvals.contract.writes import Patch
+from interlock.approvals.gate.endings import Ending
 from interlock.approvals.gate.proposal import End
 from interlock.approvals.gate.returned_fields import ReturnedField
 from interlock.approvals.gate.reversal import Reversal
 from interlock.approvals.gate.rules import end_order
-from interlock.approvals.record.endings import Ending
 from interlock.core.errors import BadInput, PolicyDenied
 from tests.support.gate.ends import APPLICATIONS
 

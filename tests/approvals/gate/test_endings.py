@@ -4,7 +4,7 @@ from datetime import UTC, datetime
 
 import pytest
 
-from interlock.approvals.record.endings import Ending
+from interlock.approvals.gate.endings import Ending
 
 END_TIME = datetime(2026, 11, 23, 14, tzinfo=UTC)
 BACK = "It has ended, and its fields are back"
