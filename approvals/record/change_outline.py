@@ -10,7 +10,8 @@ from __future__ import annotations
 from interlock.approvals.gate.decisions import Decision
 from interlock.approvals.gate.endings import Ending
 from interlock.approvals.record.card import Card
-from interlock.approvals.record.changes import HIDDEN_REASON_NOTICE, Change, Outcome
+from interlock.approvals.record.changes import HIDDEN_REASON_NOTICE, Change
+from interlock.approvals.record.outcome import Outcome
 
 UNREADABLE_NOTE = "the details are left out: you may not read every namespace and source of this change"
 FOREIGN_CHANGE_NAME = "another change"

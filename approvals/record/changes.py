@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import secrets
 from collections.abc import Mapping, Sequence
-from dataclasses import asdict, dataclass, replace
+from dataclasses import dataclass, replace
 from datetime import datetime
 from hashlib import sha256
 
@@ -15,13 +15,12 @@ from interlock.approvals.clusters.ownership import PAUSE_ACTION
 from interlock.approvals.gate.decisions import Decision
 from interlock.approvals.gate.endings import Ending
 from interlock.approvals.gate.states import OPEN_STATES, State
-from interlock.approvals.pull_requests.repositories import PullRequest
 from interlock.approvals.record.cap_delay import CapDelay
 from interlock.approvals.record.card import Card
 from interlock.approvals.record.follow_ups import FollowUp
 from interlock.approvals.record.night_approvals import NightApproval
+from interlock.approvals.record.outcome import Outcome
 from interlock.approvals.record.remaining_approvers import RemainingApprovers
-from interlock.approvals.record.request_command import format_request_command
 from interlock.approvals.sequences.request_steps import list_request_steps
 from interlock.core.authorization import NO_NAMESPACE
 from interlock.core.clock import format_stored_time
@@ -39,42 +38,6 @@ HIDDEN_REASON_NOTICE = "The reason is hidden here, because it may repeat data th
 def generate_change_id(key: str = "") -> str:
     """Return the same id for the same key, and a random one without a key."""
     return f"chg-{sha256(key.encode()).hexdigest()[:12] if key else secrets.token_hex(6)}"
-
-
-@dataclass(frozen=True)
-class Outcome:
-    """The result of executing a change.
-
-    `changed` is None while it is unknown whether anything changed. `inverse` is the request that would undo
-    the change.
-    """
-
-    changed: bool | None
-    verified: bool
-    evidence: str
-    inverse: Mapping[str, JsonValue] | None = None
-    pull_request: PullRequest | None = None
-
-    @property
-    def can_be_undone(self) -> bool:
-        """Whether something changed, and an action reverts it. Otherwise `inverse` may hold only a reason."""
-        return bool(self.changed and self.inverse and self.inverse.get("action"))
-
-    def to_json(self) -> dict[str, JsonValue]:
-        """Return the outcome in the JSON form in which it is stored and shown."""
-        return {key: value for key, value in asdict(self).items() if value or key != "pull_request"}
-
-    def format_lines(self, *, is_demo: bool = False, with_undo: bool = True) -> list[str]:
-        """Return the evidence, if there is any, as a line of text.
-
-        With `with_undo`, add a line with the undo command if the change is not verified and can be undone.
-        """
-        undo_command = (
-            format_request_command(self.inverse, is_demo=is_demo)
-            if with_undo and self.inverse and not self.verified
-            else ""
-        )
-        return [line for line in (self.evidence, undo_command and f"to undo: {undo_command}") if line]
 
 
 @dataclass(frozen=True)
@@ -101,6 +64,8 @@ class Change:
     decisions: tuple[Decision, ...]
     note: str
     outcome: Outcome | None
+    written_at: datetime | None = None
+    """When its first write was sent, or None if it wrote nothing. For a row of an earlier release, when it started."""
     follow_up: FollowUp | None = None
     night_approval: NightApproval | None = None
     """Set if its requester approved it alone, under the night rule."""

@@ -5,6 +5,7 @@ from __future__ import annotations
 import json
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import replace
+from datetime import datetime
 from functools import cache
 from typing import Any
 
@@ -13,16 +14,18 @@ from pydantic import JsonValue, TypeAdapter
 from interlock.approvals.contract.action import Action
 from interlock.approvals.gate.decisions import SignedDecision, parse_unverified_decision
 from interlock.approvals.gate.proposal import ChangeRequest, parse_stored_request
-from interlock.approvals.gate.states import OPEN_STATES
+from interlock.approvals.gate.states import OPEN_STATES, has_ended_without_write
 from interlock.approvals.gate.store import WITHDRAW_EVENT, ChangeRow, ChangeStore
 from interlock.approvals.record.card import parse_stored_card
 from interlock.approvals.record.card_restriction import parse_card_restriction
-from interlock.approvals.record.changes import HIDDEN_REASON_NOTICE, Change, Outcome
+from interlock.approvals.record.changes import HIDDEN_REASON_NOTICE, Change
 from interlock.approvals.record.follow_ups import FollowUp, FollowUpStore
 from interlock.approvals.record.night_approvals import NightApproval, find_night_approval
+from interlock.approvals.record.outcome import Outcome
 from interlock.approvals.record.undo_links import is_undo_of, list_undo_chain
 from interlock.approvals.record.withdrawals import list_leavers
 from interlock.approvals.registry import find_action
+from interlock.core.clock import parse_time
 from interlock.core.errors import BadInput
 from interlock.core.identity import Principal
 from interlock.core.policy.restricted_text import ReaderCheck
@@ -76,6 +79,7 @@ class ChangeReader:
             change,
             args=args if isinstance(args, dict) else {},
             target=self._redactor.clean_text(change.target),
+            written_at=self._find_first_write_time(row),
             follow_up=self._load_change_follow_up(change),
             night_approval=self._load_night_approval(change),
             stopped_by=self._find_stopper(row),
@@ -85,6 +89,12 @@ class ChangeReader:
             undone_by=undo_ids[-1] if is_undone else "",
             redone_by=undo_ids[-1] if undo_ids and not is_undone else "",
         )
+
+    def _find_first_write_time(self, row: ChangeRow) -> datetime | None:
+        if row.intent is None or has_ended_without_write(row.state, row.outcome):
+            return None
+        history = self._change_store.read_history(row.id)
+        return next((parse_time(entry.at) for entry in history if entry.event == "claim"), None)
 
     def _find_stopper(self, row: ChangeRow) -> str:
         if row.state != "FAILED":

@@ -21,7 +21,7 @@ from interlock.approvals.gate.store import (
     parse_write_intent,
     serialize_write_intent,
 )
-from interlock.approvals.record.changes import Outcome
+from interlock.approvals.record.outcome import Outcome
 from interlock.core.clock import format_stored_time
 from interlock.core.redaction import Redactor
 from interlock.core.strict_model import defer_type_adapter

@@ -20,7 +20,8 @@ from interlock.approvals.contract.model import BINDING_ARG
 from interlock.approvals.gate.states import TransitionNotAllowed
 from interlock.approvals.record.card import Card
 from interlock.approvals.record.card_findings import format_finding
-from interlock.approvals.record.changes import Change, Outcome
+from interlock.approvals.record.changes import Change
+from interlock.approvals.record.outcome import Outcome
 from interlock.core.errors import PolicyDenied, Unauthenticated
 from interlock.core.text.excerpts import shorten_middle
 from interlock.core.text.invisible_chars import escape_invisible_chars

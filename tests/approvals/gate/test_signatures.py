@@ -28,11 +28,11 @@ from interlock.approvals.record.changes import (
     NOT_WORKING_NOTE,
     REPLACEMENT_NOTE_PREFIX,
     Change,
-    Outcome,
     generate_change_id,
 )
 from interlock.approvals.record.follow_ups import FollowUp, Milestone, Stage
 from interlock.approvals.record.night_approvals import NightApproval, NightReview
+from interlock.approvals.record.outcome import Outcome
 from interlock.approvals.record.remaining_approvers import RemainingApprovers
 from interlock.core.assessment.bounds import BoundChange
 from interlock.core.audit.keys import load_or_create_signing_key

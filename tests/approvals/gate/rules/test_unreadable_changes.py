@@ -7,7 +7,7 @@ import pytest
 
 from interlock.approvals.client.change_readers import select_change_view
 from interlock.approvals.record.change_outline import UNREADABLE_NOTE
-from interlock.approvals.record.changes import Outcome
+from interlock.approvals.record.outcome import Outcome
 from interlock.core.errors import PolicyDenied
 from tests.core.assessment.objects import build_workload
 from tests.support.change_routes import build_edit, open_gate
