@@ -17,11 +17,11 @@ from typing import TYPE_CHECKING, Literal
 from pydantic import JsonValue
 
 from interlock.agent.answers.answer import Answer
-from interlock.agent.answers.offers import describe_change_request, unwrap_pull_request_action
 from interlock.agent.incidents.causes import build_alert_scope
 from interlock.agent.incidents.incident import Incident
 from interlock.agent.investigation.names import parse_object_ref
 from interlock.approvals.record.follow_ups import FollowUpStore, SymptomToEnd
+from interlock.approvals.record.request_phrases import describe_change_request, unwrap_pull_request_action
 from interlock.approvals.sequences.request_steps import list_request_steps
 from interlock.core.clock import format_time, parse_time
 from interlock.core.errors import InterlockError

@@ -13,15 +13,11 @@ from typing import TYPE_CHECKING
 
 from interlock.agent.access.visibility.audience import can_see_answer
 from interlock.agent.answers.finding import Finding
-from interlock.agent.answers.offers import (
-    PULL_REQUEST,
-    PULL_REQUEST_UNDO,
-    Offer,
-    list_request_targets,
-)
+from interlock.agent.answers.offers import Offer
 from interlock.agent.answers.stored import StoredAnswer
 from interlock.agent.incidents.store import IncidentStore
 from interlock.agent.intake.model import read_stored_question
+from interlock.approvals.record.request_phrases import PULL_REQUEST, PULL_REQUEST_UNDO, list_request_targets
 from interlock.core.clock import SystemClock, parse_time
 
 if TYPE_CHECKING:

@@ -7,11 +7,12 @@ from dataclasses import dataclass
 
 from pydantic import JsonValue
 
-from interlock.agent.answers.offers import Command, describe_change_request
+from interlock.agent.answers.offers import Command
 from interlock.agent.investigation.names import ROLLOUT_KINDS
 from interlock.agent.investigation.reader import Reader
 from interlock.agent.report.reply import Reply, Statement
 from interlock.agent.report.subject import Subject
+from interlock.approvals.record.request_phrases import describe_change_request
 from interlock.core.clusters.objects import ObjectRef
 from interlock.core.errors import BadInput
 from interlock.core.text.wording import format_name_list

@@ -24,7 +24,6 @@ from interlock.agent.access.visibility.call_records import build_namespace_call,
 from interlock.agent.access.visibility.data_origins import OriginTracker
 from interlock.agent.answers.citations.sentences import strip_citations
 from interlock.agent.answers.finding import Finding
-from interlock.agent.answers.offers import PULL_REQUEST_DRAFT
 from interlock.agent.answers.turns import Turn
 from interlock.agent.incidents.answers import (
     MAX_TURNS,
@@ -48,6 +47,7 @@ from interlock.agent.team.feedback import FeedbackServices
 from interlock.agent.team.notes.model import parse_note_basis
 from interlock.agent.team.notes.reader import NoteReader
 from interlock.approvals.record.changes import Change
+from interlock.approvals.record.request_phrases import PULL_REQUEST_DRAFT
 from interlock.core.clock import SystemClock, parse_time
 from interlock.core.evidence.gaps import report_gap
 from interlock.core.evidence.provenance import CallRecord

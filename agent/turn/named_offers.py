@@ -10,7 +10,7 @@ from dataclasses import replace
 from pydantic import JsonValue
 
 from interlock.agent.answers.evidence_list import EvidenceList
-from interlock.agent.answers.offers import Offer, describe_change_request
+from interlock.agent.answers.offers import Offer
 from interlock.agent.changes.offers.corrections import is_correction
 from interlock.agent.changes.offers.fix_tool import FixReport, FixStep, OfferFix
 from interlock.agent.changes.offers.requests import withdraw_own_request
@@ -25,6 +25,7 @@ from interlock.agent.turn.change_request import (
 from interlock.approvals.client.change_readers import can_read_namespaces
 from interlock.approvals.pull_requests.action import PullRequestAction
 from interlock.approvals.record.changes import list_shown_namespaces
+from interlock.approvals.record.request_phrases import describe_change_request
 from interlock.approvals.registry import find_action
 from interlock.approvals.sequences.request_steps import list_request_steps
 from interlock.core.errors import BadInput

@@ -17,7 +17,6 @@ from interlock.agent.access.visibility.call_records import build_namespace_call
 from interlock.agent.access.visibility.changes import can_all_see_change
 from interlock.agent.access.visibility.data_origins import OriginTracker
 from interlock.agent.access.visibility.thread_answers import load_thread_answers
-from interlock.agent.answers.offers import PULL_REQUEST_DRAFT, describe_change_request
 from interlock.agent.answers.turns import Turn
 from interlock.agent.incidents.record import list_conversation_changes
 from interlock.agent.intake.quotes import Quote
@@ -26,6 +25,7 @@ from interlock.agent.turn.models import TurnModels
 from interlock.agent.turn.reads import TurnReads
 from interlock.agent.turn.remarks import Remarks
 from interlock.agent.turn.services import TurnServices
+from interlock.approvals.record.request_phrases import PULL_REQUEST_DRAFT, describe_change_request
 from interlock.core.clock import parse_time
 from interlock.core.errors import InterlockError
 from interlock.core.evidence.provenance import CallRecord

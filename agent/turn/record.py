@@ -12,7 +12,6 @@ from interlock.agent.access.visibility.call_records import add_call_records
 from interlock.agent.access.visibility.places import select_place_calls
 from interlock.agent.answers.answer import Answer
 from interlock.agent.answers.finding import Finding
-from interlock.agent.answers.offers import list_request_targets
 from interlock.agent.answers.stored import FINDING_FIELD
 from interlock.agent.answers.turns import Turn
 from interlock.agent.changes.offers.fix_tool import FIX_TOOL_NAME
@@ -26,6 +25,7 @@ from interlock.agent.turn.models import TurnModels
 from interlock.agent.turn.outcome import Outcome
 from interlock.agent.turn.reads import TurnReads
 from interlock.agent.turn.services import TurnServices
+from interlock.approvals.record.request_phrases import list_request_targets
 from interlock.core.errors import StoreFailed
 
 NOT_STORED_MESSAGE = "not in the audit log: our own database could not be written"

@@ -9,7 +9,6 @@ from functools import partial
 
 from interlock.agent.access.visibility.changes import can_all_read_namespaces
 from interlock.agent.answers.markers import wrap_in_evidence_markers
-from interlock.agent.answers.offers import PULL_REQUEST_DRAFT
 from interlock.agent.incidents.record import IncidentRecord, load_incident_record
 from interlock.agent.intake.quotes import ChatRead
 from interlock.agent.llm.evidence_text import format_evidence_for_model
@@ -21,6 +20,7 @@ from interlock.agent.turn.reads import TurnReads
 from interlock.agent.turn.remarks import Remarks
 from interlock.agent.turn.services import TurnServices
 from interlock.approvals.record.changes import Change
+from interlock.approvals.record.request_phrases import PULL_REQUEST_DRAFT
 from interlock.core.errors import InterlockError
 from interlock.core.evidence.model import QueryLocator
 from interlock.core.identity.display_names import load_display_names

@@ -17,7 +17,6 @@ from pydantic import JsonValue
 from interlock.agent.access.source_contract.source import SourceServices
 from interlock.agent.access.visibility.data_origins import OriginTracker
 from interlock.agent.answers.notes import PAST_INCIDENTS_TOOL
-from interlock.agent.answers.offers import list_request_targets
 from interlock.agent.incidents.client import IncidentClient
 from interlock.agent.incidents.fix import is_change_part_of_incident, list_alerted_names
 from interlock.agent.incidents.incident import Incident
@@ -33,6 +32,7 @@ from interlock.agent.turn.change_list import ListChanges
 from interlock.agent.turn.record_access import RecordAccess
 from interlock.agent.turn.record_rows import RecordRow, RecordView
 from interlock.approvals.record.changes import Change
+from interlock.approvals.record.request_phrases import list_request_targets
 from interlock.core.clock import format_short_age, format_time
 from interlock.core.errors import NotServed
 from interlock.core.identity import Principal

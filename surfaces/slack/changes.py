@@ -20,7 +20,6 @@ from pydantic import JsonValue
 
 from interlock.agent.access.visibility.audience import can_all_see_answer
 from interlock.agent.access.visibility.changes import can_all_see_change
-from interlock.agent.answers.offers import describe_change_request
 from interlock.agent.answers.turns import Turn
 from interlock.agent.changes.advice.model import Advice
 from interlock.agent.changes.advice.stored import load_advice
@@ -33,6 +32,7 @@ from interlock.agent.team.notes.model import Note
 from interlock.approvals.client.change_client import ChangeClient
 from interlock.approvals.record.changes import REPLACEMENT_NOTE_PREFIX, Change
 from interlock.approvals.record.follow_ups import FollowUp, FollowUpStore, PresentState, RequestOutcome, Stage
+from interlock.approvals.record.request_phrases import describe_change_request
 from interlock.core.clock import SystemClock
 from interlock.core.errors import BadInput, NotFound, PolicyDenied, UnknownName
 from interlock.core.identity import Principal

@@ -13,10 +13,10 @@ from dataclasses import dataclass
 from pydantic import JsonValue
 
 from interlock.agent.access.visibility.changes import can_all_see_change
-from interlock.agent.answers.offers import describe_change_request
 from interlock.agent.runtime import Runtime
 from interlock.approvals.client.change_client import ChangeClient
 from interlock.approvals.record.changes import Change
+from interlock.approvals.record.request_phrases import describe_change_request
 from interlock.core.errors import BadInput, NotFound, PolicyDenied
 from interlock.core.identity import Principal
 from interlock.core.identity.display_names import load_display_names

@@ -18,7 +18,7 @@ from interlock.agent.access.visibility.audience import (
     can_all_see_answer,
 )
 from interlock.agent.access.visibility.restricted_text import can_all_read_text, list_text_calls
-from interlock.agent.answers.offers import PULL_REQUEST_DRAFT
+from interlock.approvals.record.request_phrases import PULL_REQUEST_DRAFT
 from interlock.core.errors import Forbidden
 from interlock.core.evidence.provenance import CallRecord
 from interlock.core.identity import Principal

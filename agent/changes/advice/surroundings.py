@@ -9,8 +9,8 @@ from typing import TYPE_CHECKING
 
 from pydantic import JsonValue
 
-from interlock.agent.answers.offers import unwrap_pull_request_action
 from interlock.agent.changes.advice.session import AdviceSession
+from interlock.approvals.record.request_phrases import unwrap_pull_request_action
 from interlock.approvals.registry import find_action
 from interlock.approvals.sequences.request_steps import list_request_steps
 from interlock.core.clusters.objects import KubeObject, ObjectRef, get_scale_target

@@ -11,7 +11,6 @@ from interlock.agent.access.visibility.call_records import add_call_records, bui
 from interlock.agent.access.visibility.changes import read_change_reason
 from interlock.agent.access.visibility.data_origins import OriginTracker
 from interlock.agent.answers.answer import build_plain_answer
-from interlock.agent.answers.offers import describe_change_request
 from interlock.agent.answers.turns import Turn
 from interlock.agent.changes.follow_up.report import LESSON, build_turn_key
 from interlock.agent.changes.follow_up.symptom import is_same_fault
@@ -19,6 +18,7 @@ from interlock.agent.intake.note_request import NoteRequest
 from interlock.agent.team.notes.model import MAX_SUBJECT_LENGTH, MAX_TEXT_LENGTH
 from interlock.agent.team.notes.proposal import build_note_proposal
 from interlock.approvals.record.follow_ups import FollowUpStore, SymptomToEnd
+from interlock.approvals.record.request_phrases import describe_change_request
 from interlock.core.clock import SystemClock
 from interlock.core.clusters.read_tracking import ObjectNames
 from interlock.core.errors import BadInput, Forbidden

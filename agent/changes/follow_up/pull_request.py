@@ -15,12 +15,12 @@ from typing import TYPE_CHECKING, Protocol
 from pydantic import JsonValue
 
 from interlock.agent.access.interfaces import CallsTools, HasPolicy, HasRepositories, HasSettings, HasStore
-from interlock.agent.answers.offers import unwrap_pull_request_action
 from interlock.agent.changes.follow_up.draft_sync import list_affected_applications, list_commits_since_merge
 from interlock.agent.changes.follow_up.pull_request_checks import iter_plan_results, read_ci_result
 from interlock.approvals.clusters.edits.arguments import get_kind_name
 from interlock.approvals.clusters.ownership import find_gitops_owner_in_metadata
 from interlock.approvals.record.follow_ups import Progress
+from interlock.approvals.record.request_phrases import unwrap_pull_request_action
 from interlock.core.clusters.objects import KubeObject, ObjectRef
 from interlock.core.clusters.quantities import is_same_quantity
 from interlock.core.errors import InterlockError, StoreFailed, suppress_read_errors

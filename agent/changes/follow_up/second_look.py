@@ -11,11 +11,11 @@ from typing import TYPE_CHECKING, Protocol
 
 from interlock.agent.access.interfaces import HasApprovals
 from interlock.agent.access.visibility.places import bind_to_channel
-from interlock.agent.answers.offers import describe_change_request
 from interlock.agent.changes.follow_up.pull_request import FollowUpServices
 from interlock.agent.changes.follow_up.report import SECOND_LOOK, ReportServices, build_turn_key
 from interlock.agent.incidents.settings import AlertsSettings
 from interlock.agent.intake.model import Question
+from interlock.approvals.record.request_phrases import describe_change_request
 from interlock.core.cancellation import raise_if_stopped
 from interlock.core.clock import SystemClock
 from interlock.core.errors import Forbidden, PolicyDenied

@@ -13,12 +13,12 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass, replace
 from datetime import datetime
 
-from interlock.agent.answers.offers import unwrap_pull_request_action
 from interlock.agent.changes.follow_up.pull_request import resolve_change_target
 from interlock.agent.changes.follow_up.written_fields import WrittenField, list_written_fields
 from interlock.approvals.clusters.actions.end_change import END_ACTION, KEEP_ACTION
 from interlock.approvals.record.changes import Change
 from interlock.approvals.record.follow_ups import Progress
+from interlock.approvals.record.request_phrases import unwrap_pull_request_action
 from interlock.approvals.sequences.request_steps import list_request_steps
 from interlock.core.clusters.objects import ObjectRef
 

@@ -11,14 +11,14 @@ from typing import TYPE_CHECKING
 
 from pydantic import JsonValue
 
-from interlock.agent.answers.offers import (
+from interlock.agent.answers.offers import Offer
+from interlock.agent.changes.follow_up.thread_fix import RESTART_ACTIONS
+from interlock.agent.changes.follow_up.written_fields import WrittenField, list_written_fields
+from interlock.approvals.record.request_phrases import (
     PULL_REQUEST_DRAFT,
-    Offer,
     describe_matcher,
     unwrap_pull_request_action,
 )
-from interlock.agent.changes.follow_up.thread_fix import RESTART_ACTIONS
-from interlock.agent.changes.follow_up.written_fields import WrittenField, list_written_fields
 from interlock.approvals.sequences.request_steps import list_request_steps
 from interlock.core.formats.json_view import JsonView
 

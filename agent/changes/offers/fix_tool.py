@@ -13,7 +13,7 @@ from functools import cache
 from pydantic import Field, JsonValue
 
 from interlock.agent.answers.evidence_list import EvidenceList
-from interlock.agent.answers.offers import PULL_REQUEST, Offer, describe_change_request
+from interlock.agent.answers.offers import Offer
 from interlock.agent.changes.follow_up.measurement import describe_value, measure_baseline
 from interlock.agent.changes.offers.followed_runbook import resolve_followed_page
 from interlock.agent.changes.offers.open_requests import find_equal_request, needs_approval_of
@@ -27,6 +27,7 @@ from interlock.approvals.contract.context import ActionContext
 from interlock.approvals.contract.errors import ManagedByGitOps
 from interlock.approvals.pull_requests.action import PullRequestAction
 from interlock.approvals.record.changes import list_shown_namespaces
+from interlock.approvals.record.request_phrases import PULL_REQUEST, describe_change_request
 from interlock.approvals.record.symptoms import MeasuredSymptom, SymptomProbe
 from interlock.approvals.registry import find_action
 from interlock.approvals.sequences.arguments import MAX_STEPS

@@ -10,10 +10,11 @@ from dataclasses import dataclass, field
 from typing import TYPE_CHECKING
 
 from interlock.agent.access.visibility.changes import ChangeVisibilityServices, can_all_see_change
-from interlock.agent.answers.offers import Offer, describe_change_request, list_request_targets
+from interlock.agent.answers.offers import Offer
 from interlock.agent.incidents.fix_readers import list_change_calls
 from interlock.agent.incidents.record import list_conversation_changes
 from interlock.approvals.gate.states import OPEN_STATES
+from interlock.approvals.record.request_phrases import describe_change_request, list_request_targets
 from interlock.core.errors import NotServed, PolicyDenied
 
 if TYPE_CHECKING:

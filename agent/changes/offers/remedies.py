@@ -12,13 +12,14 @@ from pydantic import JsonValue
 
 from interlock.agent.answers.answer import CheckedReply
 from interlock.agent.answers.evidence_list import EvidenceList
-from interlock.agent.answers.offers import PULL_REQUEST, Command, Offer, describe_change_request
+from interlock.agent.answers.offers import Command, Offer
 from interlock.agent.changes.offers.owners import GitOwnershipChecker
 from interlock.agent.changes.offers.reasons import (
     find_cited_difference,
     format_diagnosis_reason,
     format_suggestion_reason,
 )
+from interlock.approvals.record.request_phrases import PULL_REQUEST, describe_change_request
 from interlock.approvals.registry import find_action
 from interlock.core.clusters.objects import KubeObject
 from interlock.core.errors import BadInput, InterlockError

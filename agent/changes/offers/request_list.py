@@ -13,11 +13,11 @@ from typing import TYPE_CHECKING, Any
 from pydantic import Field
 
 from interlock.agent.access.visibility.requests import REQUEST_LIST_TOOL, can_see_request_entry
-from interlock.agent.answers.offers import PULL_REQUEST
 from interlock.agent.changes.offers.action_list import list_enabled_actions
 from interlock.agent.changes.offers.drafts import DRAFT_ACTION
 from interlock.approvals.client.change_readers import list_read_requests
 from interlock.approvals.gate.rules.effective_policy import ActionScope
+from interlock.approvals.record.request_phrases import PULL_REQUEST
 from interlock.approvals.settings import ApprovalsSettings
 from interlock.core.errors import Forbidden, NotServed, Unreachable
 from interlock.core.evidence.model import QueryLocator

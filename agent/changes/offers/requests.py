@@ -25,12 +25,7 @@ from interlock.agent.access.visibility.audience import (
     can_open_turn,
 )
 from interlock.agent.access.visibility.restricted_text import restrict_text
-from interlock.agent.answers.offers import (
-    PULL_REQUEST_DRAFT,
-    Offer,
-    list_request_targets,
-    unwrap_pull_request_action,
-)
+from interlock.agent.answers.offers import Offer
 from interlock.agent.changes.follow_up.jobs import start_change_follow_up
 from interlock.agent.changes.offers.corrections import (
     is_correction,
@@ -43,6 +38,11 @@ from interlock.agent.intake.model import read_stored_question
 from interlock.approvals.gate.states import OPEN_STATES, TransitionNotAllowed
 from interlock.approvals.record.changes import REPLACEMENT_NOTE_PREFIX, generate_change_id
 from interlock.approvals.record.follow_ups import FollowUp, FollowUpStore, SymptomToEnd
+from interlock.approvals.record.request_phrases import (
+    PULL_REQUEST_DRAFT,
+    list_request_targets,
+    unwrap_pull_request_action,
+)
 from interlock.approvals.sequences.request_steps import list_request_steps
 from interlock.core.cancellation import poll_for_stop
 from interlock.core.clock import SystemClock, parse_time

@@ -8,7 +8,8 @@ from pydantic import JsonValue
 
 from interlock.agent.answers.answer import CheckedReply
 from interlock.agent.answers.evidence_list import EvidenceList
-from interlock.agent.answers.offers import Offer, describe_change_request
+from interlock.agent.answers.offers import Offer
+from interlock.approvals.record.request_phrases import describe_change_request
 from interlock.approvals.tasks.catalogue import TaskCatalogue
 from interlock.core.errors import BadInput
 from interlock.core.formats.json_view import JsonView

@@ -9,8 +9,9 @@ from urllib.parse import quote
 from pydantic import JsonValue
 
 from interlock.agent.answers.drafts import AnswerDraft
-from interlock.agent.answers.offers import PULL_REQUEST_DRAFT, Offer
+from interlock.agent.answers.offers import Offer
 from interlock.agent.answers.turns import Turn
+from interlock.approvals.record.request_phrases import PULL_REQUEST_DRAFT
 from interlock.approvals.sequences.request_steps import list_request_steps
 from interlock.core.formats.json_view import JsonView
 from interlock.core.text.invisible_chars import escape_invisible_chars

@@ -9,9 +9,9 @@ from itertools import islice
 from typing import TYPE_CHECKING
 
 from interlock.agent.answers.notes import SEARCH_TOOL
-from interlock.agent.answers.offers import unwrap_pull_request_action
 from interlock.agent.team.notes.reader import NoteReader
 from interlock.agent.team.notes.suspensions import ChangeCardServices, list_suspension_notes
+from interlock.approvals.record.request_phrases import unwrap_pull_request_action
 from interlock.approvals.sequences.request_steps import list_request_steps
 from interlock.core.errors import StoreFailed
 

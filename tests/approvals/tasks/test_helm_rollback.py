@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import pytest
 
-from interlock.agent.answers.offers import describe_change_request
 from interlock.agent.changes.offers.action_list import describe_enabled_actions
 from interlock.approvals.contract.model import Target
+from interlock.approvals.record.request_phrases import describe_change_request
 from interlock.approvals.settings import ApprovalsSettings
 from interlock.approvals.tasks.manifests import build_task_manifests
 from interlock.core.clock import format_time

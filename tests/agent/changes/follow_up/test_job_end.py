@@ -7,11 +7,11 @@ from types import SimpleNamespace
 import pytest
 from sqlalchemy import update
 
-from interlock.agent.answers.offers import describe_change_request
 from interlock.agent.changes.follow_up.job_end import list_started_jobs, poll_job_ends
 from interlock.agent.changes.follow_up.report import list_follow_up_turns
 from interlock.agent.team.notes.about_change import list_notes_about_change
 from interlock.approvals.record.follow_ups import Progress, SymptomToEnd
+from interlock.approvals.record.request_phrases import describe_change_request
 from interlock.core.errors import Forbidden, NotFound, Unreachable
 from interlock.core.identity import Principal
 from interlock.core.policy.restricted_text import RestrictedText

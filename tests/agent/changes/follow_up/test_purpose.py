@@ -5,10 +5,11 @@ from datetime import UTC, datetime
 
 import pytest
 
-from interlock.agent.answers.offers import Offer, describe_change_request
+from interlock.agent.answers.offers import Offer
 from interlock.agent.changes.follow_up.second_look import investigate_again
 from interlock.agent.changes.offers.requests import find_offered_symptom
 from interlock.approvals.record.follow_ups import SymptomToEnd
+from interlock.approvals.record.request_phrases import describe_change_request
 from interlock.core.clock import format_time
 from interlock.core.identity import Principal
 from interlock.surfaces.slack.change_status import describe_setback

@@ -1,8 +1,9 @@
 """The lines that show what a press requests."""
 
 from interlock.agent.answers.drafts import AnswerDraft
-from interlock.agent.answers.offers import PULL_REQUEST_DRAFT, Offer
+from interlock.agent.answers.offers import Offer
 from interlock.agent.changes.offers.steps import format_offer_steps, needs_own_page
+from interlock.approvals.record.request_phrases import PULL_REQUEST_DRAFT
 
 WEB = {"kind": "Deployment", "namespace": "shop", "name": "web"}
 

@@ -4,9 +4,10 @@ from types import SimpleNamespace
 
 import pytest
 
-from interlock.agent.answers.offers import PULL_REQUEST_DRAFT, Offer
+from interlock.agent.answers.offers import Offer
 from interlock.agent.changes.offers.requests import _submit_request
 from interlock.agent.incidents.record import IncidentRecord, list_conversation_changes
+from interlock.approvals.record.request_phrases import PULL_REQUEST_DRAFT
 from interlock.core.settings import Settings
 from tests.support.gate.drafts import EDITABLE, build_draft
 from tests.support.gate.git_world import FILE, MANIFEST
