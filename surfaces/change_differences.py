@@ -1,4 +1,4 @@
-"""Words the lines of a card's diff for people. Two values that differ never read the same."""
+"""Words the differences of a card for people. Two values that differ never read the same."""
 
 from __future__ import annotations
 
@@ -6,33 +6,41 @@ import json
 import re
 from collections import Counter
 from collections.abc import Sequence
-from dataclasses import dataclass, replace
+from dataclasses import dataclass
 
 from interlock.approvals.record.card import Card
-from interlock.core.clusters.object_diff import NOT_SET, TextChange
-from interlock.core.clusters.shape_changes import NOTHING
+from interlock.approvals.record.differences import CardDifference
+from interlock.core.clusters.object_diff import DIFF_ARROW, NOT_SET, TextChange
 from interlock.core.text.excerpts import shorten_equal_parts, shorten_middle
 from interlock.tools.analysis.changes.fields import build_named_field_change
 
-_ARROW = " -> "
 _MAX_BRIEF_VALUE_LENGTH = 80
 _UNCLEAR_SPACE_PATTERN = re.compile(r" {2,}|[^\S ]")
 
 
 @dataclass(frozen=True)
 class Difference:
-    """A line of the card's diff. `name` is the usual name of the field, such as `memory limit`.
+    """A card's difference in people's words. `name` is the usual name of the field, such as `memory limit`.
 
-    `old` and `new` leave out long parts that they share. A line that is no change of one field has only `line`.
+    `old` and `new` leave out long parts that they share. A line that is no change of one field has only `exact`.
     """
 
-    line: str
-    path: str = ""
+    exact: CardDifference
     name: str = ""
     old: str = ""
     new: str = ""
-    is_parameter: bool = False
-    """Whether it is an input of a task, which has no old value."""
+
+    @classmethod
+    def from_text(cls, text: str) -> Difference:
+        return cls(CardDifference(kind="remark", text=text))
+
+    @property
+    def line(self) -> str:
+        return self.exact.line
+
+    @property
+    def path(self) -> str:
+        return self.exact.path
 
     def __str__(self) -> str:
         return f"{self.name} {' → '.join(self.brief_values)}" if self.path else self.line
@@ -51,32 +59,19 @@ class Difference:
         return shorten_middle(old, _MAX_BRIEF_VALUE_LENGTH), shorten_middle(new, _MAX_BRIEF_VALUE_LENGTH)
 
 
-def parse_card_differences(card: Card) -> list[Difference]:
-    """Return one difference for each line of the card's diff, also for the lines that start a step."""
-    differences = []
-    is_task = card.target.startswith("tasks ")
-    for line in card.diff:
-        if line in card.steps:
-            is_task = line.partition(", ")[2].startswith("run-task ")
-        difference = parse_diff_line(line)
-        differences.append(replace(difference, is_parameter=is_task and difference.old == NOT_SET))
-    return differences
+def word_card_differences(card: Card) -> list[Difference]:
+    """Word each difference of the card, also the headings of its steps."""
+    return list(map(word_difference, card.differences))
 
 
-def parse_diff_line(line: str) -> Difference:
-    """Split `path: OLD -> NEW`, in which the values are JSON. The card has only this form, and it is sealed.
-
-    A line stays whole if a value could be mistaken for the arrow.
-    """
-    path, _, values = line.partition(": ")
-    arrow_position = _find_arrow(values)
-    if arrow_position is None or _ARROW in path:
-        return Difference(line)
-    old, new = _decode_values(values[:arrow_position], values[arrow_position + len(_ARROW) :])
-    name = build_named_field_change(TextChange(path, old, new)).name
+def word_difference(exact: CardDifference) -> Difference:
+    if not exact.is_field:
+        return Difference(exact)
+    old, new = _decode_values(exact.old, exact.new)
+    name = build_named_field_change(TextChange(exact.path, old, new)).name
     if name != "image":
         old, new = shorten_equal_parts(old, new)
-    return Difference(line, path, name, old=reveal_spaces(old), new=reveal_spaces(new))
+    return Difference(exact, name, old=reveal_spaces(old), new=reveal_spaces(new))
 
 
 def remove_pod_path(path: str) -> str:
@@ -105,21 +100,11 @@ def reveal_spaces(text: str) -> str:
     return _UNCLEAR_SPACE_PATTERN.sub(reveal_match, text)
 
 
-def _find_arrow(values: str) -> int | None:
-    if values.count(_ARROW) == 1 or values.startswith(NOTHING + _ARROW):
-        return values.index(_ARROW)
-    try:
-        _, position = json.JSONDecoder().raw_decode(values)
-    except ValueError, RecursionError:
-        return None
-    return position if values.startswith(_ARROW, position) else None
+def _decode_values(old_json: str | None, new_json: str | None) -> tuple[str, str]:
+    are_both_strings = all(value_json and value_json.startswith('"') for value_json in (old_json, new_json))
 
-
-def _decode_values(old_json: str, new_json: str) -> tuple[str, str]:
-    are_both_strings = old_json.startswith('"') and new_json.startswith('"')
-
-    def decode_value(value_json: str) -> str:
-        if value_json == NOTHING:
+    def decode_value(value_json: str | None) -> str:
+        if value_json is None:
             return NOT_SET
         text = value_json[1:-1]
         # Escape sequences stay as they are, because they stand for characters that could not be seen.
@@ -134,7 +119,7 @@ def _is_plain_text(text: str) -> bool:
     """Return whether a text can go without quotes, and still not pass for a block, an absence or an arrow."""
     if not text or text != text.strip() or text[0] in "[{(…":
         return False
-    return not any(mark in text for mark in ('"', _ARROW, "→"))
+    return not any(mark in text for mark in ('"', DIFF_ARROW, "→"))
 
 
 def _is_json_literal(text: str) -> bool:

@@ -20,7 +20,11 @@ def list_effect_differences(preview: ChangePreview) -> list[Difference]:
     lines_by_heading: dict[str, list[str]] = {}
     for line, environments in environments_by_line.items():
         lines_by_heading.setdefault(format_name_list([*environments], 8), []).append(line)
-    return [Difference(f"{heading}: {line}") for heading, lines in lines_by_heading.items() for line in lines]
+    return [
+        Difference.from_text(f"{heading}: {line}")
+        for heading, lines in lines_by_heading.items()
+        for line in lines
+    ]
 
 
 def format_rendered_difference(rendered: RenderedDifference) -> str:

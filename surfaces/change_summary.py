@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
-from itertools import groupby
+from itertools import count, groupby
 from typing import TYPE_CHECKING
 
 from interlock.approvals.clusters.edits.arguments import get_kind_name
@@ -22,7 +22,7 @@ from interlock.core.formats.json_view import JsonView
 from interlock.core.identity.display_names import DisplayNames
 from interlock.core.text.excerpts import shorten_middle
 from interlock.core.text.wording import format_count, format_name_list, shorten_with_ellipsis
-from interlock.surfaces.change_differences import Difference, drop_repeated_names, parse_card_differences
+from interlock.surfaces.change_differences import Difference, drop_repeated_names, word_card_differences
 from interlock.surfaces.change_listing import (
     format_rendered_difference,
     is_routine_key,
@@ -156,8 +156,8 @@ def summarize_request(change: Change, names: DisplayNames) -> RequestSummary:
 
 def _list_differences(card: Card) -> tuple[Difference, ...]:
     if card.preview is None:
-        return tuple(drop_repeated_names(parse_card_differences(card)))
-    files = (Difference(f"{file.operation} {file.path}") for file in card.preview.files)
+        return tuple(drop_repeated_names(word_card_differences(card)))
+    files = (Difference.from_text(f"{file.operation} {file.path}") for file in card.preview.files)
     return (*list_effect_differences(card.preview), *files)
 
 
@@ -181,11 +181,10 @@ def _describe_effects(card: Card) -> str:
 
 def _describe_values(action: str, args: JsonView, differences: Sequence[Difference]) -> str:
     if action == "run-task" and not describe_release_rollback(args):
-        # The last difference is the digest of the task's Job. Those of a declared request follow its parameters.
         parameters = [
             f"{field.name} {field.brief_values[1]}" if field.path else field.line
-            for field in differences[:-1]
-            if not field.path.startswith(("Call", "Target."))
+            for field in differences
+            if field.exact.kind != "task"
         ]
         return format_name_list(parameters)
     if action == "pull-request":  # The edited lines of its files repeat the fields.
@@ -204,7 +203,7 @@ def _quote_first_values(texts: Sequence[str]) -> str:
 
 
 def _describe_silence(card: Card, *, is_ending: bool) -> str:
-    differences = parse_card_differences(card)
+    differences = word_card_differences(card)
     value_by_path = {
         difference.path: difference.brief_values[0 if is_ending else 1] for difference in differences
     }
@@ -234,13 +233,11 @@ def describe_place(cluster: str, namespace: str) -> str:
 
 def _describe_steps_with_values(change: Change) -> str:
     """Name every step. Neighbours that differ only in their object share a verb, and neighbours share a place."""
-    differences_by_step: list[list[Difference]] = []
-    for difference in parse_card_differences(change.card) if change.card else ():
-        if change.card and difference.line in change.card.steps:
-            differences_by_step.append([])
-        elif differences_by_step:
-            differences_by_step[-1].append(difference)
-    step_differences = iter(differences_by_step)
+    differences_by_step: dict[int, list[Difference]] = {}
+    for difference in word_card_differences(change.card) if change.card else ():
+        if difference.exact.kind != "heading":
+            differences_by_step.setdefault(difference.exact.step, []).append(difference)
+    step_differences = (differences_by_step.get(number, []) for number in count(1))
     steps = [(action, JsonView(args)) for action, args in list_request_steps(change.action, change.args)]
     clauses = []
     for namespace, local_steps in groupby(steps, lambda step: step[1].get_text("namespace")):
@@ -252,7 +249,7 @@ def _describe_steps_with_values(change: Change) -> str:
             names = []
             for args in step_args:
                 name = args.get_text("name") or args.get_text("task")
-                values = _describe_values(action, args, drop_repeated_names(next(step_differences, [])))
+                values = _describe_values(action, args, drop_repeated_names(next(step_differences)))
                 names.append(f"{name} ({_fit_line(values, _MAX_STEP_VALUES_LENGTH)})" if values else name)
             if action == "run-task":  # A task's phrase may depend on its parameters.
                 phrases += [

@@ -23,7 +23,7 @@ from interlock.core.errors import InterlockError, StoreFailed
 from interlock.core.identity import Principal
 from interlock.core.store.conversations import generate_conversation_id
 from interlock.core.text.wording import format_name_list, shorten_with_ellipsis
-from interlock.surfaces.change_differences import Difference, parse_card_differences
+from interlock.surfaces.change_differences import Difference, word_card_differences
 from interlock.surfaces.change_listing import is_routine_key
 from interlock.tools.iac.repositories.iac_grep import GrepReport
 
@@ -69,7 +69,7 @@ def _find_replaced_value(change: Change) -> Difference | None:
         return None
     differences = [
         difference
-        for difference in parse_card_differences(change.card)
+        for difference in word_card_differences(change.card)
         if difference.old not in ("", NOT_SET)
         and difference.new != NOT_SET
         and not is_routine_key(difference.path)

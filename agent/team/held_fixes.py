@@ -8,8 +8,6 @@ A value that is only close, the same value in another unit, and one line of a lo
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
-from dataclasses import replace
-from itertools import takewhile
 from typing import TYPE_CHECKING
 
 from pydantic import JsonValue
@@ -18,7 +16,7 @@ from sqlalchemy import Connection, Text, cast, false, or_, select
 from interlock.approvals.contract.model import Target
 from interlock.approvals.registry import find_action
 from interlock.approvals.sequences.arguments import SequenceArgs, parse_steps
-from interlock.core.clusters.object_diff import FieldChange, diff_objects
+from interlock.core.clusters.object_diff import diff_objects, dump_diff_value
 from interlock.core.clusters.rules.kinds import pluralize_kind
 from interlock.core.drafts.preview import Difference
 from interlock.core.redaction.markers import count_markers_by_kind
@@ -30,6 +28,7 @@ from interlock.tools.iac.drafts.preview.hidden_fields import HIDDEN_VALUE
 if TYPE_CHECKING:
     from interlock.approvals.record.card import Card
     from interlock.approvals.record.changes import Change
+    from interlock.approvals.record.differences import CardDifference
 
 _REPLICA_COUNT = "spec.replicas"
 _MAX_VALUE_LENGTH = 120
@@ -58,13 +57,14 @@ def describe_undone_fields(fix: Change, code: ChangedCode) -> list[str]:
 
 
 def _iter_object_fields(fix: Change, card: Card, code: ChangedCode) -> Iterator[Difference]:
-    for target, signed_lines in _iter_signed_lines(fix, card):
+    for target, signed_differences in _iter_signed_differences(fix, card):
+        old_values = {(signed.path, signed.old) for signed in signed_differences if signed.is_field}
         for changed in code.objects:
             if not _is_target(changed, target):
                 continue
             for reversal in diff_objects(changed.after.raw, changed.before.raw).changes:
-                line_starts = _list_line_starts(reversal)
-                if any(line.startswith(line_starts) for line in signed_lines):
+                spellings = _list_spellings(reversal.before)
+                if any((reversal.dotted_path, spelling) in old_values for spelling in spellings):
                     yield Difference(
                         subject=f"{changed.ref} in {changed.cluster}",
                         key=reversal.dotted_path,
@@ -73,17 +73,15 @@ def _iter_object_fields(fix: Change, card: Card, code: ChangedCode) -> Iterator[
                     )
 
 
-def _iter_signed_lines(fix: Change, card: Card) -> Iterator[tuple[Target, Sequence[str]]]:
-    """Yield each written object with its lines of the card, which is the only stored form of the old values."""
+def _iter_signed_differences(fix: Change, card: Card) -> Iterator[tuple[Target, Sequence[CardDifference]]]:
+    """Yield each written object with its differences on the card, which alone stores the old values."""
     action = find_action(fix.action)
     args = action.parse_args(fix.args)
     if not isinstance(args, SequenceArgs):
-        yield action.resolve_target(args), card.diff
+        yield action.resolve_target(args), card.differences
         return
     for step in parse_steps(args):
-        if str(step) in card.diff:
-            later_lines = card.diff[card.diff.index(str(step)) + 1 :]
-            yield step.target, list(takewhile(lambda line: line not in card.steps, later_lines))
+        yield step.target, [difference for difference in card.differences if difference.step == step.number]
 
 
 def _is_target(changed: ChangedObject, target: Target) -> bool:
@@ -92,11 +90,11 @@ def _is_target(changed: ChangedObject, target: Target) -> bool:
     return target == Target(changed.cluster, resource, changed.ref.namespace, changed.ref.name)
 
 
-def _list_line_starts(reversal: FieldChange) -> tuple[str, ...]:
+def _list_spellings(value: JsonValue) -> list[str | None]:
     """The server stores the quantity `cpu: 1` as the text "1"."""
-    if isinstance(reversal.before, int | float):
-        return reversal.line_start, replace(reversal, before=str(reversal.before)).line_start
-    return (reversal.line_start,)
+    if isinstance(value, int | float):
+        return [dump_diff_value(value), dump_diff_value(str(value))]
+    return [dump_diff_value(value)]
 
 
 def _is_comparable(field: Difference) -> bool:

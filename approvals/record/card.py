@@ -7,7 +7,7 @@ contain the reason that the model or the requester gave for the request.
 from __future__ import annotations
 
 import json
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from copy import deepcopy
 from dataclasses import dataclass
 from functools import cache
@@ -24,7 +24,9 @@ from interlock.approvals.record.card_findings import (
     merge_equal_findings,
     redact_findings,
 )
-from interlock.approvals.record.masked_diff import render_diff_lines
+from interlock.approvals.record.differences import CardDifference, format_difference_lines
+from interlock.approvals.record.earlier_rows import add_card_differences
+from interlock.approvals.record.masked_diff import list_card_differences
 from interlock.approvals.sequences.arguments import SequenceArgs, parse_steps
 from interlock.core.assessment.model import ChangeFinding
 from interlock.core.clock import format_stored_time, parse_time
@@ -47,7 +49,7 @@ class Card:
     target: str
     risk: str
     args: tuple[str, ...]
-    diff: tuple[str, ...]
+    differences: tuple[CardDifference, ...]
     radius: tuple[str, ...]
     owner: str
     warnings: tuple[str, ...]
@@ -62,9 +64,7 @@ class Card:
     digest: str
     need: Mapping[str, JsonValue]
     preview: ChangePreview | None = None
-    """The file diffs of a draft and their effects. `diff` then has the digests of the files."""
-    steps: tuple[str, ...] = ()
-    """The lines of `diff` that start a step."""
+    """The file diffs of a draft and their effects. `differences` then has the digests of the files."""
     findings: tuple[ChangeFinding, ...] = ()
     """What the change does, worst first. `warnings` repeats the harms and the final effects."""
     related: tuple[str, ...] = ()
@@ -77,8 +77,21 @@ class Card:
     """When the change goes back by itself, if its end is a time."""
     ends_after: str = ""
     """How long the change lasts, in words, if its end is a duration."""
-    return_diff: tuple[str, ...] = ()
+    return_differences: tuple[CardDifference, ...] = ()
     """What is written at the end."""
+
+    @property
+    def diff(self) -> tuple[str, ...]:
+        return format_difference_lines(self.differences)
+
+    @property
+    def return_diff(self) -> tuple[str, ...]:
+        return format_difference_lines(self.return_differences)
+
+    @property
+    def steps(self) -> tuple[str, ...]:
+        """The lines of `diff` that start a step."""
+        return tuple(difference.text for difference in self.differences if difference.kind == "heading")
 
     @property
     def end_sentence(self) -> str:
@@ -105,22 +118,30 @@ class Card:
         return self.digest[:DIGEST_DISPLAY_LENGTH]
 
     def to_json(self) -> dict[str, JsonValue]:
-        """Return the card in the JSON form in which it is stored and sent."""
+        """Return the card in its documented form, which has lines in place of the differences."""
+        document = self._dump_shared_fields()
+        document["diff"] = list(self.diff)
+        if self.steps:
+            document["steps"] = list(self.steps)
+        if self.return_differences:
+            document["return_diff"] = list(self.return_diff)
+        return document
+
+    def to_stored_json(self) -> dict[str, JsonValue]:
+        """Return the card in the form in which it is sealed and stored."""
+        document = self._dump_shared_fields()
+        document["differences"] = _dump_differences(self.differences)
+        document["return_differences"] = _dump_differences(self.return_differences)
+        return document
+
+    def _dump_shared_fields(self) -> dict[str, JsonValue]:
         document: dict[str, JsonValue] = {
             key: list(field_value) if isinstance(field_value, tuple) else field_value
             for key, field_value in vars(self).items()
-            if key not in ("preview", "findings")
+            if key not in ("preview", "findings", "differences", "return_differences")
         }
         document["need"] = deepcopy(dict(self.need))
-        for key in (
-            "steps",
-            "related",
-            "owner_groups",
-            "ended_namespaces",
-            "ends_at",
-            "ends_after",
-            "return_diff",
-        ):
+        for key in ("related", "owner_groups", "ended_namespaces", "ends_at", "ends_after"):
             if not document[key]:
                 del document[key]
         if self.findings:
@@ -174,6 +195,10 @@ class Card:
         )
 
 
+def _dump_differences(differences: Sequence[CardDifference]) -> list[JsonValue]:
+    return [difference.model_dump(mode="json", exclude_defaults=True) for difference in differences]
+
+
 def build_approval_card(
     action: Action[ArgsT],
     args: ArgsT,
@@ -187,7 +212,6 @@ def build_approval_card(
     def redact_text(text: str) -> str:
         return redactor.clean_text(escape_invisible_chars(text))
 
-    headings = dict.fromkeys(change.heading for change in preview.diff.changes if change.heading)
     findings = redact_findings(preview.assessment.findings, redactor)
     warnings = (*list_warning_sentences(findings), *map(redact_text, preview.warnings))
     return Card(
@@ -195,7 +219,7 @@ def build_approval_card(
         target=redact_text(str(preview.target)),
         risk=proposal.risk,
         args=tuple(map(redact_text, _list_argument_lines(action, args))),
-        diff=render_diff_lines(preview.diff, redactor),
+        differences=list_card_differences(preview.diff, redactor),
         radius=tuple(map(redact_text, _describe_blast_radius(preview.radius))),
         owner=redact_text(_describe_target_manager(preview)),
         warnings=tuple(dict.fromkeys(warnings)),
@@ -213,7 +237,6 @@ def build_approval_card(
         expires_at=format_stored_time(proposal.expires_at),
         digest=proposal.digest,
         preview=preview.repository_change,
-        steps=tuple(map(redact_text, headings)),
         need={
             "quorum": requirements.quorum,
             **({"others": requirements.others} if requirements.requester_seats else {}),
@@ -249,11 +272,11 @@ def _format_arguments(arguments: Mapping[str, JsonValue]) -> list[str]:
 
 
 def parse_stored_card(document: Mapping[str, JsonValue]) -> Card:
-    """Parse a card from its stored JSON form.
+    """Parse a card from its stored or its documented JSON form.
 
     Raises ValueError if the document is not a valid card. Anyone who can insert rows can store any content.
     """
-    card = _get_card_type_adapter().validate_python(document)
+    card = _get_card_type_adapter().validate_python(add_card_differences(document))
     parse_time(card.expires_at)
     return card
 

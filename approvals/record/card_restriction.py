@@ -12,6 +12,8 @@ from dataclasses import replace
 from pydantic import JsonValue
 
 from interlock.approvals.record.card import Card
+from interlock.approvals.record.differences import CardDifference
+from interlock.approvals.record.earlier_rows import add_restricted_differences
 from interlock.core.drafts.preview import AddressChange
 from interlock.core.errors import BadInput
 from interlock.core.policy.source_access import KNOWLEDGE_TOOL, SourceAccess
@@ -32,17 +34,17 @@ class CardRestriction(StrictModel):
     """The sources whose readers see the whole card, and the diff that everybody else sees."""
 
     sources: tuple[SourceAccess, ...]
-    public_diff: tuple[str, ...]
+    public_differences: tuple[CardDifference, ...]
     address_changes: tuple[AddressChange, ...] = ()
     """Who a draft adds or removes. The card itself has markers in their place."""
-    diff_with_addresses: tuple[str, ...] = ()
+    differences_with_addresses: tuple[CardDifference, ...] = ()
     """The diff of a declared request with its e-mail addresses, if it has any."""
 
     def select_view(self, card: Card, *, is_reader: bool, shows_addresses: bool) -> Card:
         """Return the card as one viewer may see it."""
-        if self.diff_with_addresses and is_reader:
+        if self.differences_with_addresses and is_reader:
             if shows_addresses:
-                return replace(card, diff=self.diff_with_addresses)
+                return replace(card, differences=self.differences_with_addresses)
             return replace(card, warnings=(_HIDDEN_PERSON_WARNING, *card.warnings))
         if not self.address_changes:
             return card if is_reader else self.hide_lines(card)
@@ -62,7 +64,7 @@ class CardRestriction(StrictModel):
         warning = _OMISSION_WARNING
         if self.sources and self.sources[0].tool != KNOWLEDGE_TOOL:
             warning = _TARGET_WARNING.format(self.sources[0].label)
-        return replace(card, diff=self.public_diff, warnings=(*card.warnings, warning))
+        return replace(card, differences=self.public_differences, warnings=(*card.warnings, warning))
 
 
 def parse_card_restriction(stored_card: Mapping[str, JsonValue] | None) -> CardRestriction | None:
@@ -70,6 +72,7 @@ def parse_card_restriction(stored_card: Mapping[str, JsonValue] | None) -> CardR
     if not stored_card or RESTRICTION_FIELD not in stored_card:
         return None
     try:
-        return CardRestriction.model_validate(stored_card[RESTRICTION_FIELD])
+        restriction = add_restricted_differences(stored_card, stored_card[RESTRICTION_FIELD])
+        return CardRestriction.model_validate(restriction)
     except ValueError:
         raise BadInput("this row holds no card that can be shown") from None

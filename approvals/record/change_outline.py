@@ -68,7 +68,7 @@ def _outline_card(card: Card, target: str) -> Card:
         ends_after=card.ends_after,
         # A card cannot be built without these fields, so they stay empty.
         args=(),
-        diff=(),
+        differences=(),
         radius=(),
         owner="",
         warnings=(),

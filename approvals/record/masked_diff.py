@@ -9,12 +9,22 @@ A deletion lists the fields of the deleted object, except those of a pod.
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from dataclasses import replace
 from itertools import groupby
 
 from pydantic import JsonValue
 
-from interlock.core.clusters.object_diff import Diff, FieldChange, Object, diff_objects
+from interlock.approvals.record.differences import CardDifference
+from interlock.core.clusters.object_diff import (
+    DIFF_ARROW,
+    Diff,
+    FieldChange,
+    Object,
+    diff_objects,
+    escape_invisible_chars,
+)
+from interlock.core.clusters.shape_changes import NOTHING
 from interlock.core.redaction import Redactor
 from interlock.core.redaction.engine import compile_re2_pattern
 from interlock.core.redaction.markers import MARKER_PATTERN
@@ -24,6 +34,7 @@ _SECRET_PLACEHOLDER = "<secret:value>"  # noqa: S105 - not a credential
 _MAX_CHANGES = 200
 _MAX_DELETED_FIELDS = 60
 _MAX_DELETED_LINE_LENGTH = 400
+_MIN_DELETED_VALUE_LENGTH = 100
 _IDENTITY_PATHS = (("apiVersion",), ("kind",), ("metadata", "name"), ("metadata", "namespace"))
 
 
@@ -39,38 +50,76 @@ def mask_secrets_in_diff(diff: Diff, redactor: Redactor) -> Diff:
             masked_changes[id(change.objects)] = {
                 masked_change.path: masked_change for masked_change in diff_objects(before, after).changes
             }
-        return masked_changes[id(change.objects)].get(
-            change.path, replace(change, before=_SECRET_PLACEHOLDER, after=_SECRET_PLACEHOLDER)
-        )
+        masked_change = masked_changes[id(change.objects)].get(change.path)
+        if masked_change is None:
+            return replace(change, before=_SECRET_PLACEHOLDER, after=_SECRET_PLACEHOLDER)
+        return replace(change, before=masked_change.before, after=masked_change.after, objects=None)
 
-    return Diff(
-        tuple(
-            replace(mask_field_change(change), heading=change.heading, shapes=change.shapes)
-            for change in diff.changes
-        )
-    )
+    return Diff(tuple(map(mask_field_change, diff.changes)))
 
 
-def render_diff_lines(diff: Diff, redactor: Redactor) -> tuple[str, ...]:
-    """Return the redacted lines of a diff, as many as a card shows. A deletion is followed by what it deletes."""
+def list_card_differences(diff: Diff, redactor: Redactor) -> tuple[CardDifference, ...]:
+    """Return the redacted differences, as many as a card shows. A deletion is followed by what it deletes."""
     masked_changes = mask_secrets_in_diff(Diff(diff.changes[:_MAX_CHANGES]), redactor).changes
-    lines: list[str] = []
-    for _, step_changes in groupby(masked_changes, key=lambda change: change.heading):
+    differences: list[CardDifference] = []
+    for step, step_changes in groupby(masked_changes, key=lambda change: change.step):
         step_diff = Diff(tuple(step_changes))
-        lines += _redact_lines(step_diff, redactor)
+        differences += _redact_differences(step_diff, step, redactor)
         for change in step_diff.changes:
             if change.deleted_object:
-                lines += _render_deleted_content(change.deleted_object, redactor)
+                differences += _list_deleted_content(change.deleted_object, step, redactor)
     if omitted_changes := diff.changes[_MAX_CHANGES:]:
-        lines.append(f"({len(omitted_changes)} more lines: the proposal's digest covers them)")
-    return tuple(lines)
+        remark = f"({len(omitted_changes)} more lines: the proposal's digest covers them)"
+        differences.append(CardDifference(kind="remark", text=remark))
+    return tuple(differences)
 
 
-def _redact_lines(diff: Diff, redactor: Redactor) -> list[str]:
-    return redactor.clean(diff.render_text()).text.splitlines()
+def _redact_differences(diff: Diff, step: int, redactor: Redactor) -> list[CardDifference]:
+    """Redact the whole text of a step, because a path or a neighbouring line can mark a secret.
+
+    Each result renders as exactly one line of the redacted text, so no field holds what that text hides.
+    """
+    originals = [
+        CardDifference(
+            kind=change.kind,
+            step=step,
+            path=escape_invisible_chars(text.path),
+            old=text.old and escape_invisible_chars(text.old),
+            new=text.new and escape_invisible_chars(text.new),
+        )
+        for change in diff.changes
+        for text in change.list_text_changes()
+    ]
+    original_by_line = {original.line: original for original in originals}
+    lines = redactor.clean(diff.render_text()).text.splitlines()
+    differences = []
+    if lines and diff.changes[0].heading:
+        differences.append(CardDifference(kind="heading", step=step, text=lines.pop(0)))
+    for line in lines:
+        difference = original_by_line.get(line) or _find_redacted_field(line, originals)
+        differences.append(difference or CardDifference(kind="remark", step=step, text=line))
+    return differences
 
 
-def _render_deleted_content(deleted_object: Object, redactor: Redactor) -> list[str]:
+def _find_redacted_field(line: str, originals: Sequence[CardDifference]) -> CardDifference | None:
+    """Return the field of a line in which redaction changed a value, or None if its parts cannot be told apart."""
+    for original in originals:
+        if not line.startswith(f"{original.path}: "):
+            continue
+        values = line.removeprefix(f"{original.path}: ")
+        old_prefix = f"{original.old or NOTHING}{DIFF_ARROW}"
+        new_suffix = f"{DIFF_ARROW}{original.new or NOTHING}"
+        if values.startswith(old_prefix):
+            return original.model_copy(update={"new": values.removeprefix(old_prefix)})
+        if values.endswith(new_suffix):
+            return original.model_copy(update={"old": values.removesuffix(new_suffix)})
+        if values.count(DIFF_ARROW) == 1:
+            old, _, new = values.partition(DIFF_ARROW)
+            return original.model_copy(update={"old": old, "new": new})
+    return None
+
+
+def _list_deleted_content(deleted_object: Object, step: int, redactor: Redactor) -> list[CardDifference]:
     """List what people wrote of an object, with its metadata last."""
     from interlock.approvals.clusters.edits.content import redact_object
 
@@ -78,11 +127,23 @@ def _render_deleted_content(deleted_object: Object, redactor: Redactor) -> list[
     removals = diff_objects(redact_object(deleted_object), None).changes
     fields = [replace(change, shapes=()) for change in removals if change.path not in _IDENTITY_PATHS]
     fields.sort(key=lambda change: change.path[0] == "metadata")
-    lines = _redact_lines(Diff(tuple(fields[:_MAX_DELETED_FIELDS])), redactor)
-    lines = [shorten_middle(line, _MAX_DELETED_LINE_LENGTH) for line in lines]
+    shown_fields = Diff(tuple(fields[:_MAX_DELETED_FIELDS]))
+    differences = list(map(_shorten_deleted_field, _redact_differences(shown_fields, step, redactor)))
     if omitted_fields := fields[_MAX_DELETED_FIELDS:]:
-        lines.append(f"({len(omitted_fields)} more fields are deleted with it)")
-    return lines
+        remark = f"({len(omitted_fields)} more fields are deleted with it)"
+        differences.append(CardDifference(kind="remark", step=step, text=remark))
+    return differences
+
+
+def _shorten_deleted_field(difference: CardDifference) -> CardDifference:
+    excess = len(difference.line) - _MAX_DELETED_LINE_LENGTH
+    if excess <= 0:
+        return difference
+    if difference.old and len(difference.old) - excess >= _MIN_DELETED_VALUE_LENGTH:
+        old = shorten_middle(difference.old, len(difference.old) - excess)
+        return difference.model_copy(update={"old": old})
+    line = shorten_middle(difference.line, _MAX_DELETED_LINE_LENGTH)
+    return CardDifference(kind="remark", step=difference.step, text=line)
 
 
 def _mask_secrets_in_object(document: Object, redactor: Redactor) -> Object:

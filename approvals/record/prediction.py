@@ -6,7 +6,8 @@ from dataclasses import dataclass
 
 from interlock.approvals.contract.model import Preview, Risk, Target
 from interlock.approvals.record.card_findings import list_warning_sentences, redact_findings
-from interlock.approvals.record.masked_diff import render_diff_lines
+from interlock.approvals.record.differences import format_difference_lines
+from interlock.approvals.record.masked_diff import list_card_differences
 from interlock.core.redaction import Redactor
 
 
@@ -25,4 +26,5 @@ class Prediction:
         """Redact a preview."""
         sentences = list_warning_sentences(redact_findings(preview.assessment.findings, redactor))
         warnings = dict.fromkeys((*sentences, *map(redactor.clean_text, preview.warnings)))
-        return cls(preview.target, risk, render_diff_lines(preview.diff, redactor), tuple(warnings))
+        lines = format_difference_lines(list_card_differences(preview.diff, redactor))
+        return cls(preview.target, risk, lines, tuple(warnings))

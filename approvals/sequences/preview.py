@@ -135,7 +135,7 @@ def combine_preconditions(previews: Sequence[StepPreview]) -> Preconditions:
 def combine_previews(target: Target, previews: Sequence[StepPreview]) -> Preview:
     """Return the preview of the whole change. Raises BadInput if it is too long to review."""
     changes = [
-        replace(change, heading=str(entry.step))
+        replace(change, heading=str(entry.step), step=entry.step.number)
         for entry in previews
         for change in entry.preview.diff.changes
     ]

@@ -13,6 +13,7 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from functools import cached_property
 from itertools import groupby
+from typing import Literal
 
 from pydantic import JsonValue
 
@@ -45,6 +46,9 @@ _JOB_LABEL_PATHS = (
 )
 Object = Mapping[str, JsonValue]
 NOT_SET = "(not set)"
+DIFF_ARROW = " -> "
+FieldKind = Literal["field", "parameter", "task"]
+"""A field of an object, a parameter that a task gets, or what the task makes of it: its call, target and Job."""
 
 
 @dataclass(frozen=True)
@@ -61,6 +65,9 @@ class FieldChange:
     """The two objects that were compared. The fields around a value may show that the value is a secret."""
     heading: str = ""
     """The line above this field and its neighbours, in a diff of several steps."""
+    step: int = 0
+    """The number of that step."""
+    kind: FieldKind = "field"
     shapes: tuple[ShapeChange, ...] = field(default=(), compare=False)
     """What becomes of the blocks around this field, where the values alone leave that open."""
     deleted_object: Object | None = field(default=None, repr=False, compare=False)
@@ -71,11 +78,6 @@ class FieldChange:
         """The path in readable form, such as `spec.replicas`."""
         return _format_path(self.path)
 
-    @property
-    def line_start(self) -> str:
-        """The part of its line that names the field and the old value. Stored cards are matched by it."""
-        return f"{self.dotted_path}: {_format_diff_value(self.before)} -> "
-
     def to_json(self) -> JsonValue:
         """Return the change in the form from which the digest is computed."""
         document: dict[str, JsonValue] = {"path": list(self.path), "before": self.before, "after": self.after}
@@ -83,10 +85,16 @@ class FieldChange:
             document["shapes"] = [[*shape.path, shape.after] for shape in signed_shapes]
         return document
 
-    def format_lines(self) -> list[str]:
-        """Return the unredacted lines of the shapes, and then the line of the field."""
-        lines = [f"{_format_path(shape.path)}: {shape.before} -> {shape.after}" for shape in self.shapes]
-        return [*lines, self.line_start + _format_diff_value(self.after)]
+    def list_text_changes(self) -> list[TextChange]:
+        """Return the shapes, and then the field with its values as JSON. Nothing is redacted."""
+        shapes = [
+            TextChange(_format_path(shape.path), _omit_nothing(shape.before), _omit_nothing(shape.after))
+            for shape in self.shapes
+        ]
+        return [
+            *shapes,
+            TextChange(self.dotted_path, dump_diff_value(self.before), dump_diff_value(self.after)),
+        ]
 
 
 @dataclass(frozen=True)
@@ -130,7 +138,10 @@ class Diff:
         for heading, changes in groupby(self.changes, key=lambda change: change.heading):
             if heading:
                 lines.append(heading)
-            lines += [line for change in changes for line in change.format_lines()]
+            for change in changes:
+                lines += [
+                    format_diff_line(text.path, text.old, text.new) for text in change.list_text_changes()
+                ]
         # Escape invisible characters before redaction. The redactor would drop them silently, but the change
         # still writes them.
         return Untrusted("\n".join(map(escape_invisible_chars, lines)))
@@ -285,5 +296,15 @@ def escape_invisible_chars(line: str) -> str:
     )
 
 
-def _format_diff_value(value: JsonValue) -> str:
-    return NOTHING if value is None else json.dumps(value, ensure_ascii=False, sort_keys=True)
+def format_diff_line(path: str, old: str | None, new: str | None) -> str:
+    """Return a line such as `spec.replicas: 3 -> 1`."""
+    return f"{path}: {NOTHING if old is None else old}{DIFF_ARROW}{NOTHING if new is None else new}"
+
+
+def dump_diff_value(value: JsonValue) -> str | None:
+    """Return the JSON that a diff shows for a value, or None for an absent one."""
+    return None if value is None else json.dumps(value, ensure_ascii=False, sort_keys=True)
+
+
+def _omit_nothing(shape: str) -> str | None:
+    return None if shape == NOTHING else shape

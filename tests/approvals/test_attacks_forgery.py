@@ -110,7 +110,10 @@ def test_another_proposal_in_its_place_is_neither_decided_nor_run(world: World, 
 
 def test_a_card_that_shows_another_change_is_not_decided_on(world: World, intruder: Intruder) -> None:
     asked = world.scale("ana")
-    lying = {**intruder.column(asked, "card"), "diff": ["spec.replicas: 3 -> 4"]}
+    lying = {
+        **intruder.column(asked, "card"),
+        "differences": [{"path": "spec.replicas", "old": "3", "new": "4"}],
+    }
     intruder.put(asked, card=lying)
     with pytest.raises(PolicyDenied, match="card of this change was not made here"):
         world.say("ben", asked)

@@ -109,7 +109,7 @@ def test_a_keep_is_done_with_its_claim_and_its_card_shows_the_new_end(gate):
     keep = gate.approve_change(gate.request_other_end("keep-change", change, until="1h"))
     assert keep.card.end_sentence == "Goes back by itself at 2026-11-23 15:00 UTC."
     assert gate.executor.execute_change(keep.id) == gate.state(keep) == "SUCCEEDED"
-    card = replace(keep.card, ends_at="", return_diff=())
+    card = replace(keep.card, ends_at="", return_differences=())
     assert (card.end_sentence, "ends:" in card.render_text()) == ("", False)
     assert not {"ends_at", "ends_after", "return_diff", "ended_namespaces"} & card.to_json().keys()
     assert gate.reload(keep).note == f"{change.id} is kept"

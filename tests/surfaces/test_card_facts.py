@@ -12,7 +12,7 @@ from interlock.approvals.gate.states import State
 from interlock.approvals.record.card_findings import format_finding, merge_equal_findings
 from interlock.approvals.record.follow_ups import PresentState
 from interlock.core.identity.display_names import DisplayNames
-from interlock.surfaces.change_differences import drop_repeated_names, parse_card_differences
+from interlock.surfaces.change_differences import drop_repeated_names, word_card_differences
 from interlock.surfaces.change_summary import describe_requested_action, format_request_lines
 from interlock.surfaces.http.pages.change import render_change_page
 from interlock.surfaces.http.pages.forms import ChangePageView
@@ -71,7 +71,7 @@ def list_facts(change):
     facts += [*map(format_finding, merge_equal_findings(card.findings)), *card.other_warnings, *card.related]
     if card.preview:
         return [*facts, *(file.path for file in card.preview.files)]
-    for difference in drop_repeated_names(parse_card_differences(card)):
+    for difference in drop_repeated_names(word_card_differences(card)):
         is_counted = change.action in ("cronjob-run", "delete-job") and not difference.path.endswith(".image")
         if not is_counted and not (
             difference.new == "(not set)" and re.fullmatch(r"[A-Z]\w*\[.*\]", difference.path)
@@ -93,7 +93,7 @@ def test_slack_says_each_change_in_one_sentence_with_its_place_and_names_no_stat
     (sentence,) = [line for line in format_request_lines(change, DisplayNames()) if " asks to " in line]
     if not change.card.preview:
         assert f" on {change.cluster}" in sentence and change.namespace in sentence
-    differences = drop_repeated_names(parse_card_differences(change.card))
+    differences = drop_repeated_names(word_card_differences(change.card))
     if action in ("scale", "set-image", "set-resources", "patch-object", "hpa-limits", "label"):
         assert all(" → ".join(difference.brief_values) in sentence for difference in differences[:2])
     for state in get_args(State):

@@ -2,7 +2,8 @@
 
 import pytest
 
-from interlock.surfaces.change_differences import parse_diff_line
+from interlock.approvals.record.earlier_rows import parse_diff_lines
+from interlock.surfaces.change_differences import word_difference
 
 
 @pytest.mark.parametrize(
@@ -20,4 +21,5 @@ from interlock.surfaces.change_differences import parse_diff_line
     ],
 )
 def test_a_difference_reads_as_people_say_it(line, expected):
-    assert str(parse_diff_line(line)) == expected
+    [difference] = parse_diff_lines([line])
+    assert str(word_difference(difference)) == expected

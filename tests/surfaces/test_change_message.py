@@ -13,7 +13,8 @@ from interlock.approvals.clusters.edits.content import build_readable_diff
 from interlock.approvals.clusters.edits.manifests import build_starting_section
 from interlock.approvals.record.card import parse_stored_card
 from interlock.approvals.record.card_findings import redact_findings
-from interlock.approvals.record.masked_diff import render_diff_lines
+from interlock.approvals.record.earlier_rows import parse_diff_lines
+from interlock.approvals.record.masked_diff import list_card_differences
 from interlock.approvals.settings import ApprovalsSettings
 from interlock.core.assessment.model import ChangeFinding
 from interlock.core.clusters.discovery import ResourceType
@@ -209,7 +210,11 @@ def test_the_headline_of_a_task_lists_its_parameters(change):
         'value: (nothing) -> "48mb"',
         'Job: (nothing) -> "sha256:ab"',
     )
-    task = replace_card(replace(change, action="run-task"), diff=lines, target="tasks redis")
+    task = replace_card(
+        replace(change, action="run-task"),
+        differences=parse_diff_lines(lines, is_task=True),
+        target="tasks redis",
+    )
     assert summarize_request(task, NAMES).headline.endswith("task redis: setting maxmemory and value 48mb")
 
 
@@ -222,7 +227,7 @@ def test_every_surface_leads_with_the_worst_finding_and_shows_it_once(change):
         replace(change, reason="harmless " * 999),
         findings=(LOSS, *harms),
         warnings=(LOSS_SENTENCE, *("w " * 900,) * 20),
-        diff=tuple(f'data.key{n}: "{"a" * 900}" -> "{"b" * 900}"' for n in range(200)),
+        differences=parse_diff_lines([f'data.key{n}: "{"a" * 900}" -> "{"b" * 900}"' for n in range(200)]),
     )
     lines = format_request_lines(change, NAMES)
     assert lines[0] == LOSS_SENTENCE
@@ -258,7 +263,7 @@ def test_the_eighth_step_shows_its_values_after_seven_long_ones(change):
     diff = (*(line for step in steps[:-1] for line in (step, *long_lines)), steps[-1], *last_lines)
     args = {"steps": [build_step("patch-object", kind="ConfigMap", name=f"c{n}") for n in range(1, 9)]}
     sentence = describe_change(
-        replace_card(replace(change, action="steps", args=args), steps=steps, diff=diff)
+        replace_card(replace(change, action="steps", args=args), differences=parse_diff_lines(diff, steps))
     )
     assert "c8 (data.auth on → off and " in sentence
     assert all(f"c{n} (" in sentence for n in range(1, 9))
@@ -301,6 +306,7 @@ def test_two_edits_with_different_results_have_different_cards(change, spec, dat
     diffs = [diff_objects(before, after) for after in results]
     assume(all(diffs) and len({json.dumps(after, sort_keys=True) for after in results}) == 2)
     changes = [
-        replace_card(change, diff=render_diff_lines(build_readable_diff(diff), REDACTOR)) for diff in diffs
+        replace_card(change, differences=list_card_differences(build_readable_diff(diff), REDACTOR))
+        for diff in diffs
     ]
     assert changes[0].card != changes[1].card

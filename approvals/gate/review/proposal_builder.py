@@ -43,7 +43,7 @@ from interlock.approvals.gate.store import ChangeRow, ChangeStore
 from interlock.approvals.gate.targets import RecordEntry, list_requested_operations, read_recent_record
 from interlock.approvals.record.card import Card, build_approval_card
 from interlock.approvals.record.card_restriction import CardRestriction
-from interlock.approvals.record.masked_diff import render_diff_lines
+from interlock.approvals.record.masked_diff import list_card_differences
 from interlock.approvals.record.record_lines import add_record_lines
 from interlock.approvals.registry import find_action
 from interlock.core.clusters.object_diff import escape_invisible_chars
@@ -222,21 +222,22 @@ class ProposalBuilder:
     ) -> CardRestriction | None:
         if preview.address_changes:
             return CardRestriction(
-                sources=tuple(request.sources), public_diff=card.diff, address_changes=preview.address_changes
+                sources=tuple(request.sources),
+                public_differences=card.differences,
+                address_changes=preview.address_changes,
             )
         sources = request.restricted_repositories.get(preview.quoted_repository)
         if not sources and request.args.get("seen_target"):
             raise BadInput("both services need the same request.source for this task")
         if not sources or not preview.quoted_lines:
             return None
-        public_diff = render_diff_lines(preview.public_diff, self._redactor)
-        diff_with_addresses = card.diff
+        with_addresses = card.differences
         if request.args.get("seen_target"):
-            diff_with_addresses = render_diff_lines(preview.diff, self._redactor.copy_with_pii(["iban"]))
+            with_addresses = list_card_differences(preview.diff, self._redactor.copy_with_pii(["iban"]))
         return CardRestriction(
             sources=tuple(sources),
-            public_diff=public_diff,
-            diff_with_addresses=() if diff_with_addresses == card.diff else diff_with_addresses,
+            public_differences=list_card_differences(preview.public_diff, self._redactor),
+            differences_with_addresses=() if with_addresses == card.differences else with_addresses,
         )
 
 

@@ -163,7 +163,7 @@ class ApprovalWorkflow:
             error.hint = error.format_hint(load_display_names(self._change_store.store))
             self._record_refusal(id, error)
             return self._reader.get_redacted_change(id)
-        stored_card = card.to_json()
+        stored_card = card.to_stored_json()
         if draft.restriction:
             stored_card[RESTRICTION_FIELD] = draft.restriction.model_dump(mode="json", exclude_defaults=True)
             card = draft.restriction.hide_lines(card)

@@ -40,7 +40,7 @@ from interlock.approvals.gate.rules.end_order import (
 from interlock.approvals.gate.store import ChangeStore
 from interlock.approvals.gate.targets import RecordEntry
 from interlock.approvals.record.card import Card
-from interlock.approvals.record.masked_diff import render_diff_lines
+from interlock.approvals.record.masked_diff import list_card_differences
 from interlock.approvals.sequences.arguments import (
     SequenceArgs,
     SequenceStep,
@@ -93,17 +93,17 @@ class EndPlan:
 
     def add_card_lines(self, card: Card, redactor: Redactor) -> Card:
         """A request to keep a change shows what that change did."""
-        return_lines = render_diff_lines(self.diff, redactor)
+        return_differences = list_card_differences(self.diff, redactor)
         if kept := self.kept_card:
-            card = replace(card, diff=kept.diff, steps=kept.steps)
-            return_lines = kept.return_diff
+            card = replace(card, differences=kept.differences)
+            return_differences = kept.return_differences
         if self.end is None:
             return card
         findings = tuple(
             finding.model_copy(update={"text": _reword_for_end(finding.text)}) for finding in card.findings
         )
         warnings = tuple(map(_reword_for_end, card.warnings))
-        card = replace(card, return_diff=return_lines, findings=findings, warnings=warnings)
+        card = replace(card, return_differences=return_differences, findings=findings, warnings=warnings)
         if self.end.seconds:
             return replace(card, ends_after=_format_duration(self.end.seconds))
         return replace(card, ends_at=format_stored_time(self.end.at))
@@ -313,7 +313,12 @@ def _plan_step_return(
     return _StepReturn(
         step=step,
         reversal=reversal,
-        diff=Diff(tuple(replace(change, heading=heading) for change in diff.changes)),
+        diff=Diff(
+            tuple(
+                replace(change, heading=heading, step=step.number if heading else 0)
+                for change in diff.changes
+            )
+        ),
         findings=findings,
         is_high_risk=replace(assessment, findings=findings).raise_risk("low") == "high",
         has_gaps=bool(write_findings.warnings),

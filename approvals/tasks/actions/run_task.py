@@ -45,7 +45,7 @@ from interlock.approvals.tasks.requests.bound_request import (
 from interlock.approvals.tasks.requests.ending import is_call_known_as_not_made
 from interlock.approvals.tasks.template import MAX_DEADLINE_SECONDS, ParameterName, TaskName
 from interlock.core.clock import format_time
-from interlock.core.clusters.object_diff import PROPOSAL_ANNOTATION, Diff, FieldChange, diff_objects
+from interlock.core.clusters.object_diff import PROPOSAL_ANNOTATION, Diff, FieldChange, Object, diff_objects
 from interlock.core.clusters.objects import KubeObject
 from interlock.core.errors import BadInput, Forbidden, NotFound
 from interlock.core.formats.canonical_json import Digest
@@ -352,11 +352,15 @@ def _list_rollback_warnings(args: RunTaskArgs) -> tuple[str, ...]:
 def _summarize_job_diff(preview: Preview, args: RunTaskArgs, context: ActionContext) -> Preview:
     """Show the parameters, and replace the Job's many fixed fields with their digest."""
     task = context.tasks.load_task(args.task)
-    job_diff = Diff((FieldChange(("Job",), None, f"sha256:{preview.diff.digest}"),))
+    job_diff = Diff((FieldChange(("Job",), None, f"sha256:{preview.diff.digest}", kind="task"),))
     if task.request:
         request_preview = _preview_request(preview, task.request, args)
         return replace(request_preview, diff=request_preview.diff + job_diff)
-    return replace(preview, diff=diff_objects(None, _build_job_values(task, args)) + job_diff)
+    return replace(preview, diff=_build_parameter_diff(_build_job_values(task, args)) + job_diff)
+
+
+def _build_parameter_diff(parameters: Object) -> Diff:
+    return Diff(tuple(replace(change, kind="parameter") for change in diff_objects(None, parameters).changes))
 
 
 def _preview_request(preview: Preview, request: BoundRequest, args: RunTaskArgs) -> Preview:
@@ -364,17 +368,22 @@ def _preview_request(preview: Preview, request: BoundRequest, args: RunTaskArgs)
     parameters = request.validate_parameters(args.parameters)
     fields = _require_seen_target(request, args).fields
     call = request.fill_call({**fields, **parameters})
-    call_lines = [FieldChange(("Call",), None, f"{call.method} {call.url}")]
+    call_lines = [FieldChange(("Call",), None, f"{call.method} {call.url}", kind="task")]
     if call.body:
-        call_lines.append(FieldChange(("Call", "body"), None, json.loads(call.body)))
+        call_lines.append(FieldChange(("Call", "body"), None, json.loads(call.body), kind="task"))
     target_lines = [
-        FieldChange(("Target", name), None, "(hidden: a secret or personal data)" if value is None else value)
+        FieldChange(
+            ("Target", name),
+            None,
+            "(hidden: a secret or personal data)" if value is None else value,
+            kind="task",
+        )
         for name, value in sorted(fields.items())
     ]
     quoted_lines = [*call_lines, *target_lines] if request.declaration.has_fields_in_call() else target_lines
     return replace(
         preview,
-        diff=diff_objects(None, parameters) + Diff((*call_lines, *target_lines)),
+        diff=_build_parameter_diff(parameters) + Diff((*call_lines, *target_lines)),
         quoted_repository=request.settings.source,
         quoted_lines=tuple(quoted_lines),
     )

@@ -21,7 +21,10 @@ from interlock.approvals.gate.states import TransitionNotAllowed
 from interlock.approvals.record.card import Card
 from interlock.approvals.record.card_findings import format_finding
 from interlock.approvals.record.changes import Change
+from interlock.approvals.record.differences import CardDifference
 from interlock.approvals.record.outcome import Outcome
+from interlock.core.clusters.object_diff import DIFF_ARROW
+from interlock.core.clusters.shape_changes import NOTHING
 from interlock.core.errors import PolicyDenied, Unauthenticated
 from interlock.core.text.excerpts import shorten_middle
 from interlock.core.text.invisible_chars import escape_invisible_chars
@@ -61,7 +64,6 @@ from interlock.surfaces.http.pages.navigation import CHANGES_NAV, CHAT_NAV
 from interlock.surfaces.http.pages.rehearsal import render_rehearsed_approval
 
 _MAX_STATE_LENGTH = 400
-_ARROW = " -> "
 _MAX_TITLE_LENGTH = 130
 
 
@@ -254,8 +256,8 @@ def _render_return(card: Card) -> Html:
     if not card.end_sentence:
         return EMPTY_HTML
     lines = (
-        render_tag("li", render_tag("span", _render_diff_line(line), class_="exact"))
-        for line in card.return_diff
+        render_tag("li", render_tag("span", _render_diff_line(difference), class_="exact"))
+        for difference in card.return_differences
     )
     sentence = render_tag("p", f"{card.end_sentence} Your approval also covers this:")
     return render_tag("h2", "Its end") + sentence + render_tag("ul", *lines, class_="diff")
@@ -264,7 +266,7 @@ def _render_return(card: Card) -> Html:
 def _render_differences(card: Card, summary: RequestSummary) -> Html:
     if card.preview:
         return render_tag("div", render_change_preview(card.preview), class_="change-draft")
-    if not card.diff:
+    if not card.differences:
         return render_tag("p", "Nothing that can be shown.")
     return render_tag("ul", *map(_render_difference, summary.differences), class_="diff")
 
@@ -299,10 +301,10 @@ def _render_card_details(card: Card, view: ChangePageView) -> Html:
 
 def _render_difference(difference: Difference) -> Html:
     """Render a changed field by its usual name, above the exact line that the approval covers."""
-    if difference.is_parameter:
+    if difference.exact.kind in ("parameter", "task"):
         parameter = (difference.path, ": ", render_tag("ins", difference.new))
         return render_tag("li", render_tag("span", *parameter, class_="exact"))
-    exact_line = render_tag("span", _render_diff_line(difference.line), class_="exact")
+    exact_line = render_tag("span", _render_diff_line(difference.exact), class_="exact")
     has_usual_name = difference.name not in (difference.path, difference.path.partition(".")[2])
     if not difference.path or not (has_usual_name or difference.is_abridged):
         return render_tag("li", exact_line)
@@ -313,23 +315,21 @@ def _render_difference(difference: Difference) -> Html:
     )
 
 
-def _render_diff_line(line: str) -> Html:
+def _render_diff_line(difference: CardDifference) -> Html:
     """Render one line of the diff with its exact text.
 
     The old and new values are coloured only if the line has exactly one " -> ", so that no value can be
     mistaken for that arrow.
     """
-    field_path, colon, values = line.partition(": ")
-    old_value, arrow, new_value = values.partition(_ARROW)
-    if not arrow or line.count(_ARROW) > 1:
-        return join_html([line])
+    if not difference.is_field or difference.line.count(DIFF_ARROW) > 1:
+        return join_html([difference.line])
     return join_html(
         [
-            render_with_path_breaks(field_path),
-            colon,
-            render_tag("del", old_value),
-            arrow,
-            render_tag("ins", new_value),
+            render_with_path_breaks(difference.path),
+            ": ",
+            render_tag("del", difference.old or NOTHING),
+            DIFF_ARROW,
+            render_tag("ins", difference.new or NOTHING),
         ]
     )
 

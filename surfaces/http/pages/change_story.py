@@ -12,7 +12,7 @@ from pydantic import JsonValue
 from interlock.approvals.record.changes import Change
 from interlock.core.clock import parse_time
 from interlock.core.identity.display_names import DisplayNames
-from interlock.surfaces.change_differences import parse_card_differences
+from interlock.surfaces.change_differences import word_card_differences
 from interlock.surfaces.change_words import describe_change_state, describe_participants, get_state_label
 from interlock.surfaces.http.pages.change_progress import render_change_progress
 from interlock.surfaces.http.pages.html import EMPTY_HTML, Child, Html, join_html, render_tag
@@ -115,13 +115,11 @@ def _finds_other_values(undo: Change, original: Change) -> bool:
     """Return whether a field that the original wrote had another value when the undo was previewed."""
     if not (undo.card and original.card) or (original.outcome and original.outcome.pull_request):
         return False
-    written_values = {
-        (field.path, field.new) for field in parse_card_differences(original.card) if field.path
-    }
+    written_values = {(field.path, field.new) for field in word_card_differences(original.card) if field.path}
     written_paths = {path for path, _ in written_values}
     return any(
         field.path in written_paths and (field.path, field.old) not in written_values
-        for field in parse_card_differences(undo.card)
+        for field in word_card_differences(undo.card)
     )
 
 

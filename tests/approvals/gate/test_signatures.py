@@ -30,6 +30,7 @@ from interlock.approvals.record.changes import (
     Change,
     generate_change_id,
 )
+from interlock.approvals.record.differences import CardDifference
 from interlock.approvals.record.follow_ups import FollowUp, Milestone, Stage
 from interlock.approvals.record.night_approvals import NightApproval, NightReview
 from interlock.approvals.record.outcome import Outcome
@@ -282,7 +283,7 @@ def test_a_card_is_shown_as_it_was_sealed(signer: Signer) -> None:
 
 
 CARD = Card(
-    title="Scale", target="web", risk="medium", args=("replicas: 2",), diff=("a",), radius=(), owner="",
+    title="Scale", target="web", risk="medium", args=("replicas: 2",), differences=(CardDifference(path="a"),), radius=(), owner="",
     warnings=(), source="dry run", requesters=("ana",), automated=False, break_glass=False, solo=False,
     quorum="1 person", undone_by="scale", expires_at=format_stored_time(NOW), digest="d" * 64, need={},
 )  # fmt: skip

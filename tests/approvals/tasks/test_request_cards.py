@@ -58,7 +58,7 @@ def test_a_request_names_its_owner_and_can_wait_for_days(gate):
     draft = build_draft(gate, build_request(gate), approval_days=2)
     assert draft.card.owner_groups == ("data",)
     assert (draft.proposal.expires_at - draft.proposal.made_at).days == 2
-    assert draft.restriction.diff_with_addresses == ()
+    assert draft.restriction.differences_with_addresses == ()
 
 
 def test_a_target_whose_readers_are_not_known_gets_no_card(gate):
@@ -69,8 +69,8 @@ def test_a_target_whose_readers_are_not_known_gets_no_card(gate):
 
 def test_only_readers_see_an_address_in_the_target_and_nobody_sees_a_bank_account(gate):
     draft = build_draft(gate, build_request(gate, person="fay@example.com", account=IBAN))
-    assert "fay@example.com" in repr(draft.restriction.diff_with_addresses)
-    assert "fay@example.com" not in repr([draft.card, draft.restriction.public_diff])
+    assert "fay@example.com" in repr(draft.restriction.differences_with_addresses)
+    assert "fay@example.com" not in repr([draft.card, draft.restriction.public_differences])
     assert IBAN not in repr([draft.card, draft.restriction])
 
 

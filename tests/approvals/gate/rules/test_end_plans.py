@@ -9,6 +9,7 @@ import pytest
 from interlock.approvals.contract.errors import ManagedByGitOps, NothingToDo
 from interlock.approvals.contract.model import Assessment, Target
 from interlock.approvals.gate.rules import ends
+from interlock.approvals.record.earlier_rows import parse_diff_lines
 from interlock.core.assessment.model import ChangeFinding
 from interlock.core.errors import BadInput, Forbidden, PolicyDenied
 from interlock.core.policy.change_rules import ImpliedAction
@@ -162,14 +163,16 @@ def test_a_card_shows_the_end_and_a_proposal_names_its_origin(gate):
     assert timed_card.ends_at.startswith("2026-11-23T13:00:00")
     end = plan.add_terms(replace(proposal, record=9)).end
     assert (end.origin, end.origin_record) == (proposal.id, 9)
-    kept_card = replace(card, diff=("a",), steps=("b",), return_diff=("c",))
+    kept_card = replace(
+        card, differences=parse_diff_lines(["b", "a"], ["b"]), return_differences=parse_diff_lines(["c"])
+    )
     keeping = replace(
         plan, end=end, kept_proposal=replace(proposal, id="chg-1", routine=True), kept_card=kept_card
     )
     keep = keeping.add_terms(replace(proposal, id="chg-2"))
     assert (keep.keeps, keep.routine, keep.end) == ("chg-1", True, end)
     keep_card = keeping.add_card_lines(card, gate.redactor)
-    assert (keep_card.diff, keep_card.steps, keep_card.return_diff) == (("a",), ("b",), ("c",))
+    assert (keep_card.diff, keep_card.steps, keep_card.return_diff) == (("b", "a"), ("b",), ("c",))
 
 
 def preview_among_ends(gate, request, **args):

@@ -60,16 +60,15 @@ def test_one_unreadable_step_hides_every_field_that_was_read_from_the_cluster():
     read_ban = READ_BAN.replace('"shop" }', '"bank" && context.tool == "proposals" }')
     card_fields = (
         "args",
-        "diff",
+        "differences",
         "radius",
         "owner",
         "warnings",
         "preview",
-        "steps",
         "findings",
         "related",
         "owner_groups",
-        "return_diff",
+        "return_differences",
         "ended_namespaces",
         "undone_by",
     )

@@ -29,8 +29,8 @@ def test_other_people_see_the_fields_but_not_the_lines_of_a_restricted_repositor
     )
     assert draft.restriction.sources == SOURCES
     assert FILE in str(draft.card.diff)
-    assert FILE not in str(draft.restriction.public_diff)
-    assert "256Mi" in str(draft.restriction.public_diff)
+    assert FILE not in str(draft.restriction.public_differences)
+    assert "256Mi" in str(draft.restriction.public_differences)
 
 
 def test_the_readers_of_another_repository_restrict_nothing(world):
@@ -51,7 +51,10 @@ def test_a_new_file_is_restricted_only_for_its_addresses(world_with, has_address
         restricted_repositories={REPOSITORY: SOURCES},
     )
     if has_address:
-        assert (draft.restriction.sources, draft.restriction.public_diff) == (SOURCES, draft.card.diff)
+        assert (draft.restriction.sources, draft.restriction.public_differences) == (
+            SOURCES,
+            draft.card.differences,
+        )
         assert "first@acme-pay.com" in draft.restriction.address_changes[0].summary
     else:
         assert draft.restriction is None
