@@ -20,6 +20,7 @@ from typing import TYPE_CHECKING
 
 from interlock.approvals.client.change_client import ChangeClient
 from interlock.approvals.contract.action import VersionFinder
+from interlock.approvals.gate.own_writes import StoredOwnWrites
 from interlock.approvals.gate.rules.effective_policy import PolicyReloader
 from interlock.approvals.gate.rules.source_readers import RuleFinder, SourceFinder, TargetReader
 from interlock.approvals.gate.store import ChangeStore
@@ -227,6 +228,7 @@ def open_approval_services(
         dict(recordings or {}),
         searches_code,
         Forges(repositories, redactor.clean_text, editor),
+        StoredOwnWrites(change_store),
     )
     stop_event, wake_event = threading.Event(), threading.Event()
     workflow = ApprovalWorkflow(

@@ -38,7 +38,10 @@ class JobStartAction(Action[ArgsT]):
         name = Create(JOBS, namespace, intent.target.name, {}).format_object_name(intent.digest)
         ending = find_job_ending(job) if job else read_deleted_job_ending(context.cluster, namespace, name)
         if ending is None:
-            return build_effect_status("verified", f"{job} is running")
+            # A queue such as Kueue suspends a new Job until there is room for it.
+            is_suspended = job is not None and job.get_bool("spec", "suspend")
+            progress = "is suspended, and starts when its queue admits it" if is_suspended else "is running"
+            return build_effect_status("verified", f"{job} {progress}")
         sentence = ending.format_sentence(namespace, name)
         # A Job that is gone was created all the same.
         state: Literal["failed", "verified"] = "failed" if ending.outcome == "failed" else "verified"

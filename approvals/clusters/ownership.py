@@ -31,6 +31,8 @@ from interlock.core.errors import BadInput, Forbidden, NotServed, PolicyDenied
 
 PAUSE_ACTION = "gitops-pause"
 RESUME_ACTION = "gitops-resume"
+_RESOURCE_SET_LABEL = "resourceset.fluxcd.controlplane.io/name"
+"""Flux Operator sets it on the objects of a ResourceSet, and corrects their drift."""
 
 
 def is_pause(write: Patch) -> bool:
@@ -98,6 +100,10 @@ def find_gitops_owner_in_metadata(subject: KubeObject) -> ManagedBy | None:
     for key in FLUX_NAME_LABELS:
         if key in metadata:
             return ManagedBy("flux", metadata[key], f"{subject} has {key}", reverts=True)
+    if name := metadata.get(_RESOURCE_SET_LABEL):
+        return ManagedBy(
+            "operator", f"ResourceSet {name}", f"{subject} has {_RESOURCE_SET_LABEL}", reverts=True
+        )
     return None
 
 

@@ -25,6 +25,7 @@ from interlock.approvals.clusters.autoscaling import (
 )
 from interlock.approvals.clusters.blast_radius import BlastRadius
 from interlock.approvals.clusters.helm_releases import list_upgrade_warnings
+from interlock.approvals.clusters.manual_sync import excuse_manual_sync
 from interlock.approvals.clusters.ownership import (
     find_managing_system,
     is_deployer_paused,
@@ -431,6 +432,8 @@ class Action[ArgsT: ActionArgs](ABC):
         reverted_fields: tuple[str, ...] = ()
         if owner and context.edits.ownership_by_field:
             owner, reverted_fields = narrow_owner_to_write(owner, observed.object, self.write(args, observed))
+        if owner and owner.reverts and not allow_owned:
+            owner = excuse_manual_sync(owner, observed.object, context, has_end=bool(args.until))
         reject_gitops_managed_object(owner, allow=allow_owned, fields=reverted_fields)
         return observed, owner
 

@@ -37,6 +37,16 @@ class SilenceReads(Protocol):
         """Return Alertmanager's current alerts."""
 
 
+class OwnWrites(Protocol):
+    """What Interlock itself did earlier."""
+
+    def has_paused(self, cluster: str, resource: str, deployer: KubeObject) -> bool:
+        """Return whether a pause of Argo CD or Flux is Interlock's."""
+
+    def count_reruns(self, cluster: str, jobs: Sequence[KubeObject]) -> int:
+        """Count how often these Jobs were rerun, also if the new Jobs are deleted."""
+
+
 @dataclass(frozen=True)
 class ActionContext:
     """Everything that an action may read about one cluster."""
@@ -61,6 +71,10 @@ class ActionContext:
     """Whether the steps are the signed return of an earlier change."""
     paused_deployers: tuple[tuple[str, str, str], ...] = ()
     """The resource, namespace and name of each object that this change pauses, or whose pause it ends within."""
+    has_end: bool = False
+    """Whether the steps go back by themselves. A lone action has its end in its arguments."""
+    own_writes: OwnWrites | None = None
+    """None on the chat side, which only predicts a change."""
 
     def allow_return(self) -> ActionContext:
         """Return the context of a return, which runs as steps even where nobody may request steps."""

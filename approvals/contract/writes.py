@@ -33,7 +33,7 @@ from interlock.core.clusters.object_diff import (
     build_deletion_diff,
     diff_objects,
 )
-from interlock.core.formats.canonical_json import Digest
+from interlock.core.formats.canonical_json import Digest, compute_json_digest
 from interlock.core.formats.json_view import JsonView
 
 PLACEHOLDER_DIGEST = Digest("0" * 64)
@@ -177,6 +177,11 @@ def stamp_repository_write(write: RepositoryWrite, digest: Digest) -> Repository
         text = f"{request.text}\nSigned in Interlock as proposal `{digest}`. Interlock does not merge.\n"
         request = replace(request, text=text)
     return replace(write, request=request)
+
+
+def compute_step_stamp(digest: Digest, number: int) -> Digest:
+    """Return the stamp of one step of a change. It tells two writes to one object apart."""
+    return compute_json_digest([digest, number])
 
 
 def stamp_write_with_digest(write: Write, digest: Digest, current_object: Object) -> Write:

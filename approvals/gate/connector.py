@@ -20,7 +20,7 @@ from interlock.approvals.clusters.access_review import (
     SubjectAccessReviewer,
 )
 from interlock.approvals.clusters.alert_confirmation import AlertConfirmation
-from interlock.approvals.contract.context import ActionContext, SilenceReads
+from interlock.approvals.contract.context import ActionContext, OwnWrites, SilenceReads
 from interlock.approvals.contract.writers import Previewer
 from interlock.approvals.gate.previewer import ClusterPreviewer
 from interlock.approvals.pull_requests.repositories import Forges
@@ -85,6 +85,7 @@ class ConfiguredConnector:
     code: bool = True
     """Whether object relations are also looked up in the configured code."""
     forges: Forges | None = None
+    own_writes: OwnWrites | None = None
 
     def __post_init__(self) -> None:
         """Create the empty client cache. No connection is opened yet."""
@@ -101,7 +102,7 @@ class ConfiguredConnector:
         context = ActionContext(
             self.clock, relations, reader, self._build_alertmanager_reader(), self.code, self.forges, site
         )
-        context = context.with_grants(self.settings)
+        context = replace(context, own_writes=self.own_writes).with_grants(self.settings)
         access_reviewer = self._build_access_reviewer(cluster, transport)
         if namespaces := self._require_cluster_settings(cluster).namespaces:
             access_reviewer = NamespaceAccessReviewer(namespaces, access_reviewer)

@@ -75,10 +75,11 @@ def parse_steps(args: SequenceArgs) -> list[SequenceStep]:
 
 
 def add_paused_deployers(context: ActionContext, args: SequenceArgs) -> ActionContext:
-    """Return the context in which later steps may change what an earlier one has paused."""
+    """Return the context in which later steps may change what an earlier one has paused, or syncs manually."""
     targets = [step.target for step in parse_steps(args) if step.action.name == PAUSE_ACTION]
     deployers = tuple((target.kind, target.namespace, target.name) for target in targets)
-    return replace(context, paused_deployers=(*context.paused_deployers, *deployers))
+    paused_deployers = (*context.paused_deployers, *deployers)
+    return replace(context, paused_deployers=paused_deployers, has_end=bool(args.until))
 
 
 @contextmanager

@@ -6,7 +6,7 @@ results, so changing a result invalidates pending approvals.
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 
 from pydantic import JsonValue
 
@@ -169,6 +169,41 @@ def get_flux_owner(labels: Mapping[str, str], resource: str) -> tuple[str, str]:
     """
     prefix = FLUX_LABEL_PREFIXES[resource]
     return labels.get(f"{prefix}/namespace", ""), labels.get(f"{prefix}/name", "")
+
+
+def list_waiting_kustomizations(suspended: KubeObject, others: Sequence[KubeObject]) -> list[KubeObject]:
+    """Return the Kustomizations that stop at the next commit while this one is suspended.
+
+    One waits until each dependency of the same source has applied that commit. It is not ready meanwhile, so its
+    own dependants wait too, whatever their source.
+    """
+    waiting = [
+        other
+        for other in others
+        if _depends_on(other, suspended) and _get_source_key(other) == _get_source_key(suspended)
+    ]
+    for dependency in waiting:  # The list grows as it is read.
+        waiting += [
+            other for other in others if _depends_on(other, dependency) and other not in (suspended, *waiting)
+        ]
+    return waiting
+
+
+def _depends_on(kustomization: KubeObject, dependency: KubeObject) -> bool:
+    return any(
+        entry.get_text("name") == dependency.name
+        and (entry.get_text("namespace") or kustomization.namespace) == dependency.namespace
+        for entry in kustomization.get_children("spec", "dependsOn")
+    )
+
+
+def _get_source_key(kustomization: KubeObject) -> tuple[str, str, str]:
+    source = kustomization.get_child("spec", "sourceRef")
+    return (
+        source.get_text("kind"),
+        source.get_text("namespace") or kustomization.namespace,
+        source.get_text("name"),
+    )
 
 
 def matches_argo_tracking_name(application: KubeObject, tracking_name: str) -> bool:

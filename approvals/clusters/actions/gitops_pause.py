@@ -5,12 +5,15 @@ Argo CD's `automated` is removed, because only 3.1 and later know `automated.ena
 
 from __future__ import annotations
 
+from dataclasses import replace
+from fnmatch import fnmatchcase
 from typing import Literal, TypeVar, override
 
 from pydantic import Field, JsonValue
 
 from interlock.approvals.clusters.field_merge import Document
 from interlock.approvals.clusters.field_ownership import list_reverted_fields
+from interlock.approvals.clusters.manual_sync import is_own_pause
 from interlock.approvals.clusters.ownership import (
     PAUSE_ACTION,
     RESUME_ACTION,
@@ -21,19 +24,22 @@ from interlock.approvals.clusters.ownership import (
 from interlock.approvals.clusters.presets import EditPreset
 from interlock.approvals.contract.context import ActionContext, ObservedState
 from interlock.approvals.contract.errors import NothingToDo
-from interlock.approvals.contract.model import ObjectArgs, Risk, Target, UndoRequest
+from interlock.approvals.contract.model import Assessment, ObjectArgs, Risk, Target, UndoRequest
 from interlock.approvals.contract.writes import predict_object_after_write
 from interlock.core.clusters.gitops import (
     ARGO_APPLICATION_SETS,
     ARGO_APPLICATIONS,
     HELM_RELEASES,
     KUSTOMIZATIONS,
+    list_waiting_kustomizations,
     matches_argo_tracking_name,
 )
+from interlock.core.clusters.object_diff import Diff
 from interlock.core.clusters.objects import KubeObject
-from interlock.core.errors import BadInput, PolicyDenied
+from interlock.core.errors import BadInput, Forbidden, PolicyDenied
 from interlock.core.formats.canonical_json import Digest
 from interlock.core.formats.json_view import JsonView
+from interlock.core.text.wording import format_count, join_first_names
 
 _RESOURCE_BY_KIND = {
     "Application": ARGO_APPLICATIONS,
@@ -99,11 +105,15 @@ class GitOpsPause(_SyncSwitch[PauseArgs]):
     def read_current_state(self, args: PauseArgs, context: ActionContext) -> ObservedState:
         observed = super().read_current_state(args, context)
         deployer = observed.object
+        if is_paused(deployer) and is_own_pause(context, self.resolve_target(args), deployer):
+            raise BadInput(
+                f"{deployer} is paused already",
+                hint="request the other steps alone, with an end no later than the pause; keep-change prolongs it",
+            )
         if is_paused(deployer):
             raise BadInput(
-                f"{deployer} is paused already, and Interlock would resume what it did not pause",
-                hint="during a pause by Interlock, request the other steps alone, with an end no later than "
-                "the pause; keep-change prolongs it",
+                f"{deployer} does not sync by itself, so it needs no pause",
+                hint="request the other steps alone, with `until`",
             )
         if deployer.get_value("operation") is not None:
             raise BadInput(f"{deployer} has a sync in progress", hint="wait until it has ended")
@@ -116,6 +126,17 @@ class GitOpsPause(_SyncSwitch[PauseArgs]):
                 "`ignoreApplicationDifferences` for /spec/syncPolicy",
             )
         return observed
+
+    @override
+    def assess_preview(
+        self, args: PauseArgs, observed: ObservedState, diff: Diff, context: ActionContext
+    ) -> Assessment:
+        assessment = super().assess_preview(args, observed, diff, context)
+        if args.kind != "Kustomization":
+            return assessment
+        return replace(
+            assessment, reasons=(*assessment.reasons, *_describe_dependants(observed.object, context))
+        )
 
     @override
     def build_fields(self, args: PauseArgs) -> Document:
@@ -168,6 +189,22 @@ class GitOpsResume(_SyncSwitch[ResumeArgs]):
         return UndoRequest(None, reason="request gitops-pause with an end")
 
 
+def _describe_dependants(kustomization: KubeObject, context: ActionContext) -> list[str]:
+    """Name the Kustomizations that stop too. Those of other namespaces are only counted, for the card's readers."""
+    try:
+        listing = context.cluster.list_objects(KUSTOMIZATIONS)
+    except Forbidden:
+        return ["the Kustomizations that depend on it could not be read; they may stop too"]
+    dependants = list_waiting_kustomizations(kustomization, listing.objects)
+    names = [dependant.name for dependant in dependants if dependant.namespace == kustomization.namespace]
+    phrases = [join_first_names(names, 10)] if names else []
+    if other_count := len(dependants) - len(names):
+        phrases.append(f"{format_count(other_count, 'Kustomization')} in other namespaces")
+    if not phrases:
+        return []
+    return [f"after the next commit, what depends on it stops deploying too: {', and '.join(phrases)}"]
+
+
 def _find_reverting_parent(deployer: KubeObject, paused_deployer: KubeObject, context: ActionContext) -> str:
     """Name the object that would set the pause back, or return ''."""
     kind, name = deployer.controller or ("", "")
@@ -195,10 +232,16 @@ def _is_left_alone_by_parent(deployer: KubeObject, parent_name: str, context: Ac
         if matches_argo_tracking_name(parent, parent_name) and parent.uid != deployer.uid:
             options = parent.get_string_list("spec", "syncPolicy", "syncOptions")
             rules = parent.get_children("spec", "ignoreDifferences")
-            rules = [rule for rule in rules if rule.get_text("kind") in ("Application", "*")]
+            rules = [rule for rule in rules if _matches_applications(rule)]
             is_ignored = "RespectIgnoreDifferences=true" in options and _ignores_sync_policy(rules, deployer)
             return is_paused(parent) or is_ignored
     return False
+
+
+def _matches_applications(rule: JsonView) -> bool:
+    """Argo CD reads a rule's group and kind as globs. Without a group, a rule matches only core kinds."""
+    has_group = fnmatchcase("argoproj.io", rule.get_text("group"))
+    return has_group and fnmatchcase("Application", rule.get_text("kind"))
 
 
 def _ignores_sync_policy(rules: list[JsonView], deployer: KubeObject) -> bool:

@@ -24,6 +24,7 @@ from interlock.approvals.contract.writes import (
     OutgoingWrite,
     Patch,
     RepositoryWrite,
+    compute_step_stamp,
     send_cluster_write,
     stamp_repository_write,
     stamp_write_with_digest,
@@ -32,7 +33,7 @@ from interlock.approvals.pull_requests.forge_writes import ForgeWrite
 from interlock.approvals.pull_requests.repositories import MAX_RECENT_COMMITS, is_recent_ancestor
 from interlock.core.clusters.object_diff import Object
 from interlock.core.errors import InterlockError
-from interlock.core.formats.canonical_json import Digest, compute_json_digest
+from interlock.core.formats.canonical_json import Digest
 
 
 @runtime_checkable
@@ -73,11 +74,11 @@ class SignedSender:
         self._is_claim_valid = is_claim_valid
 
     def select_step(self, number: int) -> SignedSender:
-        """Return a sender for only this step's write. Its own stamp tells two writes to one object apart."""
+        """Return a sender for only this step's write."""
         return SignedSender(
             self._mutator,
             self._context,
-            stamp=compute_json_digest([self.stamp, number]),
+            stamp=compute_step_stamp(self.stamp, number),
             signed_digests=self._signed_digests[number - 1 : number],
             compute_digest=self._compute_digest,
             is_claim_valid=self._is_claim_valid,

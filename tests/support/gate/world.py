@@ -16,6 +16,7 @@ from interlock.approvals.contract.context import ActionContext
 from interlock.approvals.gate.connector import ClusterConnection
 from interlock.approvals.gate.decisions import Approver, DecisionVerdict, Signer
 from interlock.approvals.gate.execution.executor import Credentials, Executor
+from interlock.approvals.gate.own_writes import StoredOwnWrites
 from interlock.approvals.gate.review.workflow import ApprovalWorkflow
 from interlock.approvals.gate.rules.effective_policy import PolicyReloader
 from interlock.approvals.gate.store import ChangeStore
@@ -157,7 +158,9 @@ class World:
         """The doors of the gate."""
         if cluster not in {self.board.name, *self.recorded}:
             raise UnknownName("cluster", cluster, [self.board.name])
-        context = ActionContext(self.clock, self.around, self.board)
+        context = ActionContext(
+            self.clock, self.around, self.board, own_writes=StoredOwnWrites(self.change_store)
+        )
         previewer = None if cluster in self.recorded else DryRuns(self.board)
         return ClusterConnection(context, self.rights, previewer)
 

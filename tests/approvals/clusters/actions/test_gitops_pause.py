@@ -9,6 +9,7 @@ from interlock.approvals.contract.errors import NothingToDo
 from interlock.approvals.contract.model import Target
 from interlock.approvals.edit_settings import EditSettings
 from interlock.approvals.registry import find_action
+from interlock.core.clusters.object_diff import Diff
 from interlock.core.clusters.relations import ManagedBy
 from interlock.core.errors import BadInput, PolicyDenied
 from tests.support.gate.board import Board
@@ -21,7 +22,7 @@ RESOURCES = {
     "HelmRelease": "helmreleases.helm.toolkit.fluxcd.io",
 }
 TRACKING = {"annotations": {"argocd.argoproj.io/tracking-id": "root:argoproj.io/Application:argocd/mail"}}
-POLICY_RULE = {"kind": "Application", "jsonPointers": ["/spec/syncPolicy"]}
+POLICY_RULE = {"group": "argoproj.io", "kind": "Application", "jsonPointers": ["/spec/syncPolicy"]}
 RESPECTING_POLICY = SYNC_POLICY | {"syncOptions": ["RespectIgnoreDifferences=true"]}
 
 
@@ -95,7 +96,7 @@ def test_resuming_restores_a_policy_and_cannot_end(context, kind, automated, ris
 @pytest.mark.parametrize(
     ("body", "message"),
     [
-        ({"spec": {}}, "paused already"),
+        ({"spec": {}}, "needs no pause"),
         ({"operation": {}}, "sync in progress"),
         ({"metadata": {"deletionTimestamp": "2026-11-23T12:00:00Z"}}, "being deleted"),
     ],
@@ -136,6 +137,8 @@ def test_an_application_set_must_ignore_the_sync_policy(context, rule, is_ignore
         ({"syncPolicy": RESPECTING_POLICY, "ignoreDifferences": [POLICY_RULE]}, True),
         ({"syncPolicy": RESPECTING_POLICY, "ignoreDifferences": [POLICY_RULE | {"kind": "*"}]}, True),
         ({"syncPolicy": RESPECTING_POLICY, "ignoreDifferences": [POLICY_RULE | {"kind": "Service"}]}, False),
+        ({"syncPolicy": RESPECTING_POLICY, "ignoreDifferences": [POLICY_RULE | {"group": "*"}]}, True),
+        ({"syncPolicy": RESPECTING_POLICY, "ignoreDifferences": [POLICY_RULE | {"group": ""}]}, False),
         ({"syncPolicy": SYNC_POLICY, "ignoreDifferences": [POLICY_RULE]}, False),
         ({}, True),
     ],
@@ -202,3 +205,25 @@ def test_the_card_and_the_reference_describe_both_actions(name, texts, risks):
     action = find_action(name)
     assert (action.title, action.effect_description.partition(",")[0], action.undo_description) == texts
     assert action.risks == risks
+
+
+def test_a_pause_names_the_kustomizations_that_stop_with_it(context):
+    def add_kustomization(namespace, name, source, *dependencies):
+        spec = {
+            "sourceRef": {"kind": "GitRepository", "name": source, "namespace": "argocd"},
+            "dependsOn": [{"name": dependency, "namespace": "argocd"} for dependency in dependencies],
+        }
+        context.cluster.put(RESOURCES["Kustomization"], namespace, name, kind="Kustomization", spec=spec)
+
+    add_kustomization("argocd", "mail", "fleet", "storefront")
+    add_kustomization("argocd", "storefront", "fleet", "mail")
+    add_kustomization("argocd", "search", "other", "storefront")
+    add_kustomization("argocd", "billing", "other", "mail")
+    add_kustomization("vault", "keys", "fleet", "mail")
+    action, args, observed = observe_deployer(context, kind="Kustomization")
+    (reason,) = action.assess_preview(args, observed, Diff(), context).reasons
+    assert "storefront" in reason
+    assert "search" in reason
+    assert "1 Kustomization in other namespaces" in reason
+    assert "billing" not in reason
+    assert "keys" not in reason

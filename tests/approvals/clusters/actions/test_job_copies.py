@@ -76,13 +76,13 @@ def test_only_an_existing_cronjob_owns_the_copy(kind, name):
     observed, is_owned = read_state(ownerReferences=[owner]), (kind, name) == ("CronJob", "nightly")
     assert ACTION.write(ARGS, observed).body["metadata"].get("ownerReferences", []) == [owner] * is_owned
     assert observed.fields["its CronJob's spec.suspend"] is is_owned
-    assert len(ACTION.warnings(ARGS, observed)) == is_owned
+    assert len(ACTION.warnings(ARGS, observed)) == (name != "gone")
 
 
 def test_the_first_reason_for_high_risk_is_that_the_job_succeeded():
-    assert ACTION.assess_preview(ARGS, read_state(), None, None) == Assessment("medium")
+    assert ACTION.assess_preview(ARGS, read_state(), None, build_context()) == Assessment("medium")
     observed = read_state("Complete", {"template": {"spec": {"hostPID": True}}})
-    assessment = ACTION.assess_preview(ARGS, observed, None, None)
+    assessment = ACTION.assess_preview(ARGS, observed, None, build_context("Complete"))
     assert (assessment.risk, len(assessment.reasons), observed.fields["its result"]) == ("high", 2, True)
     assert assessment.reasons[0] == "the Job succeeded, so its work is done twice"
 

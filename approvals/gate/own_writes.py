@@ -1,0 +1,64 @@
+"""Tells an action what Interlock itself did earlier, where the cluster no longer shows it."""
+
+from collections.abc import Sequence
+from contextlib import suppress
+from dataclasses import dataclass
+from datetime import UTC, datetime
+
+from sqlalchemy import select
+
+from interlock.approvals.clusters.actions.rerun_job import RerunJob
+from interlock.approvals.clusters.job_starts import JOBS
+from interlock.approvals.contract.model import Target
+from interlock.approvals.contract.writes import compute_step_stamp
+from interlock.approvals.gate.store import ChangeStore
+from interlock.approvals.gate.targets import Operation, read_target_record
+from interlock.approvals.sequences.arguments import MAX_STEPS
+from interlock.core.clusters.object_diff import PROPOSAL_ANNOTATION
+from interlock.core.clusters.objects import KubeObject
+from interlock.core.errors import PolicyDenied
+from interlock.core.store.tables import execution
+
+
+@dataclass(frozen=True)
+class StoredOwnWrites:
+    """Answers from the proposals and their executions."""
+
+    change_store: ChangeStore
+
+    def has_paused(self, cluster: str, resource: str, deployer: KubeObject) -> bool:
+        target = Target(cluster, resource, deployer.namespace, deployer.name)
+        stamp = deployer.annotations.get(PROPOSAL_ANNOTATION, "")
+        # After a restore, the database lacks the later pauses. Their stamps are all that is left of them.
+        if stamp and not self.is_known_stamp(cluster, stamp):
+            return True
+        for row in self.change_store.list_ending_changes():
+            if row.ending is None or not (row.ending.is_awaited or row.ending.is_paused):
+                continue
+            with suppress(PolicyDenied):  # Anyone who can insert rows can store any content.
+                end = row.load_proposal().end
+                for reversal in end.reversals if end else ():
+                    write = reversal.write
+                    if Target(row.cluster, write.kind, write.namespace, write.name) == target:
+                        return True
+        return False
+
+    def count_reruns(self, cluster: str, jobs: Sequence[KubeObject]) -> int:
+        targets = [Target(cluster, JOBS, job.namespace, job.name) for job in jobs]
+        operations = tuple(Operation(RerunJob.name, target) for target in targets)
+        creation_times = [job.get_time("metadata", "creationTimestamp") for job in jobs]
+        since = min(filter(None, creation_times), default=datetime.fromtimestamp(0, UTC))
+        with self.change_store.store.read() as connection:
+            record = read_target_record(connection, "", operations, since=since)
+        # A change that runs now may be the one that asks.
+        finished_entries = [entry for entry in record if entry.ran_at and entry.state != "CLAIMED"]
+        return sum(operation in operations for entry in finished_entries for operation in entry.operations)
+
+    def is_known_stamp(self, cluster: str, stamp: str) -> bool:
+        """Return whether the database has the change, or the step of one, that left this stamp on an object."""
+        query = select(execution.c.digest).where(execution.c.cluster == cluster)
+        with self.change_store.store.read() as connection:
+            digests = connection.scalars(query.order_by(execution.c.at.desc())).all()
+        numbers = range(1, MAX_STEPS + 1)
+        step_stamps = (compute_step_stamp(digest, number) for digest in digests for number in numbers)
+        return stamp in digests or stamp in step_stamps
