@@ -7,6 +7,7 @@ from collections.abc import Collection, Sequence
 from contextlib import suppress
 from dataclasses import replace
 from functools import partial
+from operator import attrgetter
 from typing import cast
 
 from pydantic import JsonValue
@@ -30,16 +31,19 @@ from interlock.approvals.gate.proposal import parse_and_verify_proposal, parse_s
 from interlock.approvals.gate.rules.checks import collect_counted_approvers, describe_missing_approvals
 from interlock.approvals.gate.rules.effective_policy import ActionScope, EffectivePolicy, PolicyLoader
 from interlock.approvals.gate.states import State
-from interlock.approvals.gate.store import ChangeRow, ChangeStore
+from interlock.approvals.gate.store import ChangeEvent, ChangeRow, ChangeStore
 from interlock.approvals.record.cap_delay import CapDelay
 from interlock.approvals.record.change_outline import FOREIGN_CHANGE_NAME
 from interlock.approvals.record.changes import Change
+from interlock.approvals.record.missed_returns import list_rows_owing_returns
 from interlock.approvals.record.night_approvals import list_night_approvals
 from interlock.approvals.record.reader import ChangeReader
 from interlock.approvals.record.undo_links import list_claimed_originals
+from interlock.approvals.record.view import UNFINISHED_STATES, build_change_view
 from interlock.core.authorization import authorize
 from interlock.core.clock import format_stored_time
 from interlock.core.errors import BadInput, InterlockError, NotFound, PolicyDenied, UnknownName
+from interlock.core.formats.json_view import JsonView
 from interlock.core.identity import Principal
 from interlock.core.policy.restricted_text import ReaderCheck
 from interlock.core.policy.source_access import SourceAccess
@@ -105,18 +109,30 @@ class ChangeViewer(ChangeReader):
             return []  # Most questions request nothing, and need not load the policy.
         effective_policy = self._get_policy()
 
-        def is_visible(row: ChangeRow) -> bool:
-            try:
-                return can_read_change(effective_policy, principal, row)
-            except BadInput, UnknownName:
-                return False
-
         def is_listed(row: ChangeRow) -> bool:
-            return bool(conversation or not row.joined_id) and is_visible(row)
+            return bool(conversation or not row.joined_id) and _is_visible(effective_policy, principal, row)
 
         rows = self._change_store.list_changes_in_states(
             states, limit=max(limit, 1), accept=is_listed, conversation=conversation, before=before
         )
+        return self._build_listed_changes(effective_policy, principal, rows)
+
+    def list_open_changes(self, principal: Principal) -> Sequence[Change]:
+        """Return all visible changes whose view is open, newest first. So a change that must still go back is listed."""
+        effective_policy = self._get_policy()
+        rows = [
+            row for row in list_rows_owing_returns(self._change_store) if row.state not in UNFINISHED_STATES
+        ]
+        rows += self._change_store.list_changes_in_states(UNFINISHED_STATES, limit=None)
+        rows = [row for row in rows if _is_visible(effective_policy, principal, row)]
+        rows.sort(key=attrgetter("requested_at"), reverse=True)
+        changes = self._build_listed_changes(effective_policy, principal, rows)
+        return [change for change in changes if build_change_view(change).is_open]
+
+    def _build_listed_changes(
+        self, effective_policy: EffectivePolicy, principal: Principal, rows: Sequence[ChangeRow]
+    ) -> list[Change]:
+        """`rows` must be visible to the principal, and newest first."""
         if not rows:
             return []
         decisions_by_id = self._change_store.map_decisions([row.id for row in rows])
@@ -128,7 +144,7 @@ class ChangeViewer(ChangeReader):
                 current_row, decisions = (
                     self._change_store.get(row.joined_id) if row.joined_id else (row, decisions_by_id[row.id])
                 )
-                if current_row.id == row.id or is_visible(current_row):
+                if current_row.id == row.id or _is_visible(effective_policy, principal, current_row):
                     changes[current_row.id] = self._build_redacted_change(
                         current_row,
                         decisions,
@@ -136,10 +152,12 @@ class ChangeViewer(ChangeReader):
                         shows_addresses=is_private_view(principal),
                         may_be_undone=bool(row.joined_id) or row.id in original_ids,
                     )
-        return [
-            self.hide_foreign_ids(self.reveal_reason(change, [principal]), [principal])
-            for change in changes.values()
-        ]
+        return [self._finish_listed_change(principal, change) for change in changes.values()]
+
+    def _finish_listed_change(self, principal: Principal, change: Change) -> Change:
+        if change.decisions:  # Some of them may no longer count.
+            change = self.add_remaining_approvers(change, shows_names=is_private_view(principal))
+        return self.hide_foreign_ids(self.reveal_reason(change, [principal]), [principal])
 
     def list_unreviewed_changes(self, principal: Principal) -> Sequence[Change]:
         """Return the visible changes that were approved under the night rule and await a review, oldest first."""
@@ -157,10 +175,30 @@ class ChangeViewer(ChangeReader):
         Raises NotFound or PolicyDenied as `get` does.
         """
         change = self.get(principal, change_id)
-        return [
-            {**vars(event), "note": self._mask_foreign_ids([principal], event.note)}
-            for event in self._change_store.read_history(change.id)
-        ]
+        events = self._change_store.read_history(change.id)
+        if change.is_scheduled:
+            events[:1] = [replace(event, principal="interlock") for event in events[:1]]
+        events += self._list_later_events(principal, change)
+        return [{**vars(event), "note": self._mask_foreign_ids([principal], event.note)} for event in events]
+
+    def _list_later_events(self, principal: Principal, change: Change) -> list[ChangeEvent]:
+        """What a later change did to this one is stored only in the history of that change."""
+        id_by_event = {
+            "keep": change.kept_by,
+            "supersede": change.superseded_by,
+            "undo": change.undone_by,
+            "redo": change.redone_by,
+        }
+        events = []
+        for event, change_id in id_by_event.items():
+            with suppress(InterlockError):
+                if change_id:
+                    later = self.get(principal, change_id)
+                    at = format_stored_time(later.written_at or later.requested_at)
+                    events.append(
+                        ChangeEvent(at, event, change.state, later.starter.principal, note=later.id)
+                    )
+        return events
 
     def hide_foreign_ids(self, change: Change, readers: Sequence[Principal]) -> Change:
         """Return the change without the ids of the other changes that one of the readers may not open."""
@@ -181,6 +219,9 @@ class ChangeViewer(ChangeReader):
                 "together_with": tuple(id for id in follow_up.together_with if mask(id) == id),
             }
             follow_up = follow_up.model_copy(update=masked_fields)
+        earlier_request = change.earlier_request
+        if earlier_request and mask(earlier_request.id) != earlier_request.id:
+            earlier_request = None
         return replace(
             change,
             card=card,
@@ -189,6 +230,10 @@ class ChangeViewer(ChangeReader):
             undoes=mask(change.undoes),
             undone_by=mask(change.undone_by),
             redone_by=mask(change.redone_by),
+            superseded_by=mask(change.superseded_by),
+            reruns=tuple(replace(rerun, change=mask(rerun.change)) for rerun in change.reruns),
+            rerun_by=tuple(map(mask, change.rerun_by)),
+            earlier_request=earlier_request,
         )
 
     def _mask_foreign_ids(self, readers: Sequence[Principal], text: str) -> str:
@@ -327,7 +372,8 @@ class ChangeViewer(ChangeReader):
             effective_policy = self._get_policy()
             row = self._change_store.read_row(change.id)
             proposal = row.load_proposal()
-            voter_ids = list(collect_counted_approvers(proposal, change.decisions, effective_policy))
+            groups_by_voter = collect_counted_approvers(proposal, change.decisions, effective_policy)
+            voter_ids = list(groups_by_voter)
             if ended_count := len(change.decisions) - len(voter_ids):
                 shortfall = describe_missing_approvals(proposal, change.decisions, effective_policy)
                 reason = f"not counted: {format_count(ended_count, 'approval')} by {_ENDED_VOTERS}"
@@ -338,9 +384,22 @@ class ChangeViewer(ChangeReader):
             notice = describe_missing_owner(proposal, change.card.owner_groups, effective_policy, can_read)
         except InterlockError:
             return change
+        covered_groups = frozenset[str]().union(*groups_by_voter.values())
+        needed_groups = JsonView(change.card.need).get_string_list("groups")
+        missing_groups = tuple(group for group in needed_groups if group not in covered_groups)
+        approvers = approvers.model_copy(
+            update={"uncounted_count": ended_count, "missing_groups": missing_groups}
+        )
         if not shows_names:
             approvers = approvers.model_copy(update={"known_ids": ()})
         return replace(change, note=note, approvers=approvers, owner_notice=notice)
+
+
+def _is_visible(effective_policy: EffectivePolicy, principal: Principal, row: ChangeRow) -> bool:
+    try:
+        return can_read_change(effective_policy, principal, row)
+    except BadInput, UnknownName:
+        return False
 
 
 def _can_read_sources(effective_policy: EffectivePolicy, principal: Principal, row: ChangeRow) -> bool:

@@ -10,6 +10,14 @@ from interlock.core.strict_model import StrictModel
 EndingState = Literal["pending", "returning", "returned", "skipped", "kept"]
 
 
+class Settlement(StrictModel):
+    """An approver's word on a change that did not go back. The history has the reason."""
+
+    principal: str
+    stays: bool
+    """Whether the change stays in effect. Otherwise somebody took it back by hand."""
+
+
 class Ending(StrictModel):
     """The end of a change that has started. `by` is the change that returns or keeps it."""
 
@@ -31,6 +39,7 @@ class Ending(StrictModel):
     attempt_count: int = 0
     announced_at: datetime | None = None
     """When people were last told. Each new value is one notice."""
+    settlement: Settlement | None = None
 
     @property
     def is_awaited(self) -> bool:

@@ -47,6 +47,8 @@ def build_change_outline(change: Change, *, is_requester: bool) -> Change:
         cancelled_by=change.cancelled_by,
         is_held=change.is_held,
         left_by=change.left_by,
+        is_scheduled=change.is_scheduled,
+        ended_by=change.ended_by,
     )
 
 
@@ -100,4 +102,5 @@ def _outline_ending(ending: Ending) -> Ending:
         state=ending.state,
         by=FOREIGN_CHANGE_NAME if ending.by else "",
         is_partial=ending.is_partial,
+        settlement=ending.settlement,
     )

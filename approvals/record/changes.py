@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import secrets
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import asdict, dataclass, replace
 from datetime import datetime
 from hashlib import sha256
 
@@ -20,9 +20,10 @@ from interlock.approvals.record.card import Card
 from interlock.approvals.record.follow_ups import FollowUp
 from interlock.approvals.record.night_approvals import NightApproval
 from interlock.approvals.record.outcome import Outcome
+from interlock.approvals.record.relations import EarlierRequest, Rerun, Starter
 from interlock.approvals.record.remaining_approvers import RemainingApprovers
 from interlock.approvals.sequences.request_steps import list_request_steps
-from interlock.core.authorization import NO_NAMESPACE
+from interlock.core.authorization import NO_NAMESPACE, TRIAGE_SURFACE
 from interlock.core.clock import format_stored_time
 from interlock.core.clusters.namespace_labels import list_silence_namespaces
 from interlock.core.formats.json_view import JsonView
@@ -93,6 +94,42 @@ class Change:
     """The ids of the change that this one takes back, and of the one that took this one back."""
     redone_by: str = ""
     """The id of the change that took its undo back. `undone_by` is then ''."""
+    returns: str = ""
+    returned_by: str = ""
+    """The ids of the change whose signed return this one is, and of this one's return."""
+    keeps: str = ""
+    kept_by: str = ""
+    """The ids of the change whose end this one removes or moves, and of the one that did that to this one."""
+    reruns: tuple[Rerun, ...] = ()
+    rerun_by: tuple[str, ...] = ()
+    superseded_by: str = ""
+    """The id of the later lasting change that made this one's return needless."""
+    earlier_request: EarlierRequest | None = None
+    moved_ending: Ending | None = None
+    """The end that stands now, if a keep has moved this change's own."""
+    ended_by: str = ""
+    """Who asked for its return, if the schedule did not."""
+    is_scheduled: bool = False
+    """Whether it is the return that started by itself at another change's end."""
+
+    @property
+    def starter(self) -> Starter:
+        """A scheduled return has the requesters of its change, but none of them started it."""
+        if self.is_scheduled:
+            return Starter("schedule")
+        principal = "".join(self.requesters[:1])
+        if not self.automated:
+            return Starter("person", principal)
+        return Starter("alert" if self.surface == TRIAGE_SURFACE else "automation", principal)
+
+    @property
+    def awaits_settling(self) -> bool:
+        """Whether its outcome is unknown, or it did not go back and nothing has made up for that."""
+        if self.state == "OUTCOME_UNKNOWN":
+            return True
+        if self.ending is None or self.ending.state != "skipped":
+            return False
+        return not (self.ending.settlement or self.superseded_by or self.undone_by)
 
     @property
     def was_undone(self) -> bool:
@@ -112,8 +149,9 @@ class Change:
 
     @property
     def _is_undone(self) -> bool:
-        is_undone_by_end = self.ending is not None and self.ending.state not in ("skipped", "kept")
-        return is_undone_by_end or self.was_undone
+        ending = self.moved_ending or self.ending
+        is_undone_by_end = ending is not None and ending.state not in ("skipped", "kept")
+        return is_undone_by_end or self.was_undone or bool(self.superseded_by)
 
     @property
     def can_be_requested_again(self) -> bool:
@@ -141,14 +179,14 @@ class Change:
         True if it changed something and can be undone, and it either failed or its follow-up found that it
         did not help or could not tell. False while no symptom is found, because the undo could bring it back.
         """
-        if self._is_undo_outdated:
+        if self.is_undo_outdated:
             return False
         is_ineffective = self.follow_up is not None and self.follow_up.has_bad_verdict
         can_undo = self.outcome is not None and self.outcome.can_be_undone
         return can_undo and (is_ineffective or self.state == "FAILED")
 
     @property
-    def _is_undo_outdated(self) -> bool:
+    def is_undo_outdated(self) -> bool:
         follow_up = self.follow_up
         if follow_up is None or self._is_undone:
             return self._is_undone
@@ -180,7 +218,7 @@ class Change:
     def format_outcome_lines(self) -> list[str]:
         """Return what a short message must show: a failure, a task's output, or the result of each step."""
         if self.outcome and (self.state == "FAILED" or self.action in ("run-task", "steps")):
-            texts = self.outcome.format_lines(with_undo=not self._is_undo_outdated)
+            texts = self.outcome.format_lines(with_undo=not self.is_undo_outdated)
             return [line for text in texts for line in text.splitlines()]
         return []
 
@@ -210,44 +248,19 @@ class Change:
             return ""
         return f"Even if approved, it must wait: {self.cap_delay.text}."
 
-    def render_text(self, decision_url: str, *, is_demo: bool = False) -> str:
-        """Render the change as plain text.
-
-        The text has its state, its note, its card (the summary that approvers read), its outcome or where
-        people decide on it, and its follow-up. `decision_url` is empty if no approval page is known.
-        """
-        if self.is_open:
-            show_command = f"interlock show --demo {self.id}" if is_demo else f"interlock show {self.id}"
-            next_step = f"people decide at {decision_url or show_command}"
-        elif self.is_running:
-            next_step = "it is being executed"
-        else:
-            next_step = "nothing will happen"
-        card_text = self.card.render_text() if self.card else ""
-        closing_lines = (
-            self.outcome.format_lines(is_demo=is_demo, with_undo=not self._is_undo_outdated)
-            if self.outcome
-            and (self.outcome.changed or (self.action == "run-task" and self.outcome.evidence))
-            else [next_step]
-        )
-        lines = [
-            f"{self.id} is {self.state}: {self.action} {self.target}",
-            f"undo of {self.undoes}" if self.undoes else "",
-            f"undone by {self.undone_by}" if self.undone_by else "",
-            f"redone by {self.redone_by}" if self.redone_by else "",
-            f"stopped by {self.stopped_by}" if self.stopped_by else "",
-            *(f"{person_id} left the request, and still counts as a requester" for person_id in self.left_by),
-            self.note,
-            self.night_approval.format_status() if self.night_approval else "",
-            card_text,
-            self.approvers.shortage if self.approvers else "",
-            self.owner_notice,
-            self.format_cap_warning(),
-            *closing_lines,
-            self.ending.format_status() if self.ending else "",
-        ]
-        lines += self.follow_up.format_lines(self.requested_at) if self.follow_up else []
-        return "\n".join(line for line in lines if line)
+    def list_relations(self) -> dict[str, str]:
+        """Return the id of each related change by the name of the relation."""
+        id_by_relation = {
+            "undoes": self.undoes,
+            "undone_by": self.undone_by,
+            "redone_by": self.redone_by,
+            "returns": self.returns,
+            "returned_by": self.returned_by,
+            "keeps": self.keeps,
+            "kept_by": self.kept_by,
+            "superseded_by": self.superseded_by,
+        }
+        return {relation: change_id for relation, change_id in id_by_relation.items() if change_id}
 
     def to_json(self) -> dict[str, JsonValue]:
         """Return the change in the JSON form that docs/reference/json.md documents."""
@@ -284,9 +297,10 @@ class Change:
             "note": self.note,
             "outcome": self.outcome.to_json() if self.outcome else None,
             **({"left_by": [*self.left_by]} if self.left_by else {}),
-            **({"undoes": self.undoes} if self.undoes else {}),
-            **({"undone_by": self.undone_by} if self.undone_by else {}),
-            **({"redone_by": self.redone_by} if self.redone_by else {}),
+            "started_by": asdict(self.starter),
+            **self.list_relations(),
+            **({"reruns": [asdict(rerun) for rerun in self.reruns]} if self.reruns else {}),
+            **({"rerun_by": [*self.rerun_by]} if self.rerun_by else {}),
             **({"ending": self.ending.model_dump(mode="json")} if self.ending else {}),
             **({"follow_up": self.follow_up.to_json()} if self.follow_up else {}),
             **({"night_approval": self.night_approval.to_json()} if self.night_approval else {}),
@@ -294,6 +308,11 @@ class Change:
             **({"owner_notice": self.owner_notice} if self.owner_notice else {}),
             **({"cap_delay": self.cap_delay.model_dump(mode="json")} if self.cap_delay else {}),
         }
+
+
+def omit_guarded_args(args: Mapping[str, JsonValue]) -> dict[str, JsonValue]:
+    """Offers find their change by its arguments, and do not have these. Only a source's readers may see a target."""
+    return {name: value for name, value in args.items() if name not in ("source_files", "seen_target")}
 
 
 def list_shown_namespaces(

@@ -18,11 +18,11 @@ from interlock.approvals.gate.states import OPEN_STATES, has_ended_without_write
 from interlock.approvals.gate.store import WITHDRAW_EVENT, ChangeRow, ChangeStore
 from interlock.approvals.record.card import parse_stored_card
 from interlock.approvals.record.card_restriction import parse_card_restriction
-from interlock.approvals.record.changes import HIDDEN_REASON_NOTICE, Change
+from interlock.approvals.record.changes import HIDDEN_REASON_NOTICE, Change, omit_guarded_args
 from interlock.approvals.record.follow_ups import FollowUp, FollowUpStore
 from interlock.approvals.record.night_approvals import NightApproval, find_night_approval
 from interlock.approvals.record.outcome import Outcome
-from interlock.approvals.record.undo_links import is_undo_of, list_undo_chain
+from interlock.approvals.record.related_changes import add_relations
 from interlock.approvals.record.withdrawals import list_leavers
 from interlock.approvals.registry import find_action
 from interlock.core.clock import parse_time
@@ -71,10 +71,7 @@ class ChangeReader:
             change = replace(change, card=card)
         args, _ = self._redactor.clean_value(dict(change.args))
         request = parse_stored_request(row.request)
-        is_undo = bool(request.undoes) and is_undo_of(self._change_store, request, request.undoes)
-        can_be_undone = may_be_undone and change.outcome is not None and change.outcome.can_be_undone
-        undo_ids = list_undo_chain(self._change_store, row) if can_be_undone else []
-        is_undone = len(undo_ids) % 2 == 1
+        change = add_relations(change, row, self._change_store, self._redactor, may_be_undone=may_be_undone)
         return replace(
             change,
             args=args if isinstance(args, dict) else {},
@@ -85,9 +82,6 @@ class ChangeReader:
             stopped_by=self._find_stopper(row),
             cancelled_by=self._find_canceller(row),
             left_by=list_leavers(self._change_store, row.id) if request.requesters[1:] else (),
-            undoes=request.undoes if is_undo else "",
-            undone_by=undo_ids[-1] if is_undone else "",
-            redone_by=undo_ids[-1] if undo_ids and not is_undone else "",
         )
 
     def _find_first_write_time(self, row: ChangeRow) -> datetime | None:
@@ -156,10 +150,7 @@ def _parse_change_row(row: ChangeRow, decisions: Sequence[SignedDecision]) -> Ch
         id=row.id,
         state=row.state,
         action=request.action,
-        # Offers find their change by its arguments, and do not have these. Only a source's readers may see a target.
-        args={
-            name: value for name, value in request.args.items() if name not in ("source_files", "seen_target")
-        },
+        args=omit_guarded_args(request.args),
         cluster=row.cluster,
         namespace=row.namespace,
         target=_describe_change_target(request, row),

@@ -15,6 +15,9 @@ class RemainingApprovers(StrictModel):
     may_have_more: bool = False
     shortage: str = ""
     can_requester_sign: bool = Field(default=False, exclude=True)
+    uncounted_count: int = Field(default=0, exclude=True)
+    """The approvals that no longer count."""
+    missing_groups: tuple[str, ...] = Field(default=(), exclude=True)
 
     def format_names(self, names: DisplayNames) -> str:
         """Return the people as one phrase, or '' if there is nobody to name."""

@@ -44,10 +44,8 @@ _ACTION_TEMPLATES = {
 
 def describe_change_request(action: str, args: Mapping[str, JsonValue]) -> str:
     """Describe a change request as an imperative clause, such as `roll web back to revision 3`."""
-    if until := JsonView(args).get_text("until"):
-        lasting_request = describe_change_request(action, {**args, "until": ""})
-        duration_words = "for another" if action == "keep-change" else "for"
-        return f"{lasting_request} {'until' if 'T' in until else duration_words} {until}"
+    if duration := describe_duration(action, args):
+        return describe_change_request(action, {**args, "until": ""}) + duration
     direct_action, direct_args = unwrap_pull_request_action(action, args)
     if direct_action != action:
         return f"{describe_change_request(direct_action, direct_args.raw)} {'in Git' if action == PULL_REQUEST else 'again in Git'}"
@@ -83,6 +81,16 @@ def describe_change_request(action: str, args: Mapping[str, JsonValue]) -> str:
         if action in _ACTION_TEMPLATES
         else f"{action} {name}".rstrip()
     )
+
+
+def describe_duration(action: str, args: Mapping[str, JsonValue]) -> str:
+    """Return the end of a phrase, such as ` for 2h`, or '' for a lasting change."""
+    until = JsonView(args).get_text("until")
+    if not until:
+        return ""
+    if "T" in until:
+        return f" until {until}"
+    return f" for another {until}" if action == "keep-change" else f" for {until}"
 
 
 def _describe_steps(args: Mapping[str, JsonValue]) -> str:

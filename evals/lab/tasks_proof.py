@@ -29,6 +29,7 @@ from evals.lab.tasks import set_up_tasks
 from interlock.agent.runtime import open_runtime
 from interlock.approvals.bootstrap import Approvals
 from interlock.approvals.gate.decisions import Approver
+from interlock.approvals.record.change_text import render_change_text
 from interlock.approvals.record.changes import Change
 from interlock.approvals.settings import ApprovalsSettings
 from interlock.approvals.tasks.job import build_task_job
@@ -97,7 +98,7 @@ class TaskLab:
                 )
         if change.state == "APPROVED":
             change = self.approvals.execute_approved_change(change.id)
-        click.echo(change.render_text(""), err=True)
+        click.echo(render_change_text(change, ""), err=True)
         return change
 
 

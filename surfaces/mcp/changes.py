@@ -13,6 +13,7 @@ from typing import TYPE_CHECKING
 from mcp_types import ToolAnnotations
 from pydantic import BaseModel, ConfigDict, Field, JsonValue
 
+from interlock.approvals.record.change_text import render_change_text
 from interlock.approvals.settings import ApprovalsSettings
 from interlock.core.clusters.settings import ClustersSettings
 from interlock.core.errors import BadInput, UnknownName
@@ -132,7 +133,7 @@ def _complete_action_args(request: ChangeRequestArgs, runtime: Runtime) -> dict[
 
 
 def _build_change_reply(change: Change, url: str, git_warning: str, *, is_demo: bool) -> Reply:
-    status = replace(change, card=None).render_text(url, is_demo=is_demo)
+    status = render_change_text(replace(change, card=None), url, is_demo=is_demo)
     if is_demo and change.state == "PROPOSED":
         command = " ".join(["interlock", *list_approval_arguments(change.id, change.digest)])
         status += f"\n{RECORDING_NOTICE} The user approves it in a terminal: {command}"

@@ -17,6 +17,7 @@ from sqlalchemy import literal, select
 from interlock.agent.changes.advice.model import Advice
 from interlock.agent.changes.advice.proposals import AdviceServices, advise_on_proposal
 from interlock.agent.changes.advice.stored import ADVICE_KEY_PREFIX, has_stored_advice, store_advice
+from interlock.approvals.record.change_text import render_change_text
 from interlock.approvals.record.follow_ups import FollowUpStore
 from interlock.core.errors import Unreachable
 from interlock.core.messaging.events import ProposalEvent
@@ -105,7 +106,7 @@ class AdviceWorker:
         self._announce_advice(self._client.get_redacted_change(change.id))
 
     def _announce_advice(self, change: Change) -> None:
-        text = change.render_text(self._client.build_approval_page_url(change))
+        text = render_change_text(change, self._client.build_approval_page_url(change))
         event = ProposalEvent(change=change.id, state=change.state, text=text)
         follow_ups = FollowUpStore(self._runtime.store, self._clock)
         with self._runtime.store.write() as connection:

@@ -26,6 +26,7 @@ from interlock.agent.changes.follow_up.second_look import (
     investigate_again,
 )
 from interlock.agent.incidents.store import IncidentStore
+from interlock.approvals.record.change_text import render_change_text
 from interlock.approvals.record.follow_ups import FollowUpStore, Progress, SymptomToEnd
 from interlock.core.errors import BadInput, ChatAway, NotFound, Unreachable
 from interlock.core.messaging.events import ProposalEvent
@@ -109,7 +110,7 @@ class FollowUpWorker:
             self._publish_change(connection, change)
 
     def _publish_change(self, connection: Connection, change: Change) -> None:
-        text = change.render_text(self._client.build_approval_page_url(change))
+        text = render_change_text(change, self._client.build_approval_page_url(change))
         event = ProposalEvent(change=change.id, state=change.state, text=text)
         self._follow_ups.publish_proposal_event(connection, change.conversation, event)
 

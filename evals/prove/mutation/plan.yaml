@@ -291,7 +291,7 @@ explained:
   "_describe_host_access: return \"\": return -> return None": the caller only tests whether it is true
   "ProposalBuilder.build_proposal: if preview.versions:: if -> if True": without versions there are no related lines, which the card says already
   "list_reverted_fields: manifest = parse_json_view(subject.annotations.get(LAST_APPLIED_ANNOTATION, \"\")).get_value(): '' -> 'XX'": neither text is JSON
-  "Change._is_undo_outdated: return False: return -> return None": the callers only test whether it is true
+  "Change.is_undo_outdated: return False: return -> return None": the callers only test whether it is true
   ": Values = Mapping[str, str | None]: Values = None": *type
   "fill_address.encode_segment: return quote(value, safe=\"\"): '' -> 'XX'": a letter is never encoded, so calling it safe changes nothing
   "EffectivePolicy.require_readable_sources: if not stored_rules:: if -> if False": the condition only saves a query, because without sources nothing can refuse

@@ -8,6 +8,7 @@ from datetime import timedelta
 import pytest
 
 from interlock.approvals.client.change_client import MAX_OPEN_CHANGES, ChangeClient
+from interlock.approvals.record.change_text import render_change_text
 from interlock.approvals.record.changes import Change
 from interlock.core.errors import BadInput, NotFound, PolicyDenied, UnknownName
 from interlock.core.identity import Principal
@@ -214,5 +215,5 @@ def test_a_hidden_change_does_not_push_a_visible_one_off_the_list(world: World) 
 
 def test_a_change_that_is_being_executed_is_not_described_as_over(world: World) -> None:
     change = world.scale("ana")
-    assert replace(change, state="CLAIMED").render_text("").endswith("it is being executed")
-    assert replace(change, state="DENIED").render_text("").endswith("nothing will happen")
+    assert render_change_text(replace(change, state="CLAIMED"), "").endswith("it is being executed")
+    assert render_change_text(replace(change, state="DENIED"), "").endswith("nothing will happen")

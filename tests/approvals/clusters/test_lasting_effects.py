@@ -11,6 +11,7 @@ import pytest
 
 from interlock.approvals.contract.model import WriteIntent
 from interlock.approvals.contract.verification import verify_change_effect
+from interlock.approvals.record.change_text import render_change_text
 from interlock.approvals.record.changes import Change
 from interlock.approvals.registry import find_action
 from interlock.core.clusters.object_diff import PROPOSAL_ANNOTATION
@@ -86,8 +87,8 @@ def test_pods_that_stay_ready_verify_the_change_after_the_set_time(world: World)
     pod(world, restarts=7)
     change, seconds = scaled(world, {})
     assert (change.state, change.note, seconds) == ("SUCCEEDED", "applied and read back", 60)
-    assert "stable for 60 s" in change.render_text("")
-    assert "to undo" not in change.render_text("")
+    assert "stable for 60 s" in render_change_text(change, "")
+    assert "to undo" not in render_change_text(change, "")
 
 
 @pytest.mark.parametrize(
@@ -111,7 +112,7 @@ def test_a_pod_that_never_gets_ready_is_named_when_the_time_is_over(world: World
     pod(world, ready=False, restarts=4)
     change, seconds = scaled(world, {})
     assert (change.note, seconds) == ("made and not working", 300)
-    assert "not Ready: Pod shop/web-1" in change.render_text("")
+    assert "not Ready: Pod shop/web-1" in render_change_text(change, "")
 
 
 def test_a_pod_that_was_never_scheduled_is_named_without_a_time_of_readiness(world: World) -> None:
@@ -128,7 +129,7 @@ def test_every_surface_says_that_it_is_not_working_and_offers_the_undo(world: Wo
     texts = [
         "\n".join(format_change_details(change.to_json())),
         json.dumps(build_change_message(change, "")),
-        change.render_text(""),
+        render_change_text(change, ""),
         event.model_dump_json(),
     ]
     for text in texts:

@@ -7,6 +7,7 @@ from typing import Any
 import pytest
 from sqlalchemy import update
 
+from interlock.approvals.record.change_text import render_change_text
 from interlock.approvals.record.changes import Change
 from interlock.approvals.record.follow_ups import FollowUpStore, Progress, Stage, SymptomToEnd
 from interlock.core.messaging.events import ProposalEvent
@@ -48,7 +49,7 @@ def test_a_follow_up_is_shown_only_once_the_change_was_executed(world: World) ->
     assert followed(world, change, progress.copy_with_waiting_text("It waits for relief.")).follow_up is None
     world.executor.execute_change(change.id)
     shown = world.change_client.get_redacted_change(change.id)
-    assert shown.render_text("").endswith("12:00 UTC  It was made.\nIt waits for relief.")
+    assert render_change_text(shown, "").endswith("12:00 UTC  It was made.\nIt waits for relief.")
     assert shown.follow_up and shown.follow_up.find_stage_time("gone", "applied") == world.clock.now()
     assert shown.to_json()["follow_up"] == {
         "milestones": [{"stage": "applied", "at": "2026-11-23T12:00:00Z", "text": "It was made."}],

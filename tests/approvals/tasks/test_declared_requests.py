@@ -9,6 +9,7 @@ from concurrent.futures import ThreadPoolExecutor
 import pytest
 
 from interlock.agent.setup.doctor.checks import run_health_checks
+from interlock.approvals.record.change_text import render_change_text
 from interlock.approvals.tasks.actions.run_task import RunTaskArgs
 from interlock.core.errors import BadInput, InterlockError, PolicyDenied
 from interlock.core.identity import Principal
@@ -132,7 +133,7 @@ def test_a_target_that_changed_after_the_request_gets_no_call(open_harness):
     desk.airflow.attempt = 2
     change = desk.run_change(change)
     assert (change.state, change.outcome.changed, desk.airflow.calls) == ("FAILED", False, [])
-    assert "no longer as the card showed it" in change.render_text("")
+    assert "no longer as the card showed it" in render_change_text(change, "")
 
 
 def test_a_job_that_cannot_create_its_event_sends_nothing(open_harness):

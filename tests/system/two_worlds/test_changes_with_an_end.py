@@ -10,6 +10,7 @@ from random import Random
 
 import pytest
 
+from interlock.approvals.record.change_text import render_change_text
 from interlock.core.errors import InterlockError
 from tests.support.gate.ends import EndGate, build_scale, build_steps
 from tests.support.gate.machine_stores import on_sqlite
@@ -70,7 +71,7 @@ def read_requester_views(open_store, request, course, seed):
         change = gate.change_client.request_change(
             ana, request["action"], args, reason="a test", conversation="own"
         )
-        views = [change.to_json(), change.render_text("")]
+        views = [change.to_json(), render_change_text(change, "")]
         gate.run_change(change)
         for action in ("end-change", "keep-change"):
             with pytest.raises(InterlockError) as refusal:
@@ -80,7 +81,7 @@ def read_requester_views(open_store, request, course, seed):
         for row in gate.change_store.list_changes_in_states(()):
             if "oidc:ana" in row.request["requesters"]:
                 view = gate.change_client.get_requested_change(ana, row.id)
-                views += [view.to_json(), view.render_text("")]
+                views += [view.to_json(), render_change_text(view, "")]
     text = json.dumps(views, indent=1, default=str).replace("\\n", "\n")
     return re.sub(r"\b[0-9a-f]{12,}\b", "ID", text).splitlines()
 

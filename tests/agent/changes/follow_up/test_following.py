@@ -18,6 +18,7 @@ from interlock.agent.runtime import Runtime
 from interlock.agent.team.notes.confirmation import confirm_note
 from interlock.agent.team.notes.reader import NoteReader
 from interlock.approvals.gate.store import ChangeStore
+from interlock.approvals.record.change_text import render_change_text
 from interlock.approvals.record.changes import Change
 from interlock.approvals.record.follow_ups import SymptomToEnd
 from interlock.core.clock import FixedClock, SystemClock
@@ -77,7 +78,7 @@ def test_a_fix_that_does_not_help_is_called_so_and_offers_its_undo(runtime: Runt
     )
     time = FollowUpClock(runtime)
     waiting = time.passes(0.1, change.id)
-    assert "Not over yet" in waiting.render_text("") and not waiting.should_offer_undo
+    assert "Not over yet" in render_change_text(waiting, "") and not waiting.should_offer_undo
     ended = time.passes(11, change.id)
     assert list_stages(ended) == ["applied", "not_helped"]
     text = shown(dict(build_change_message(ended, "")))
@@ -163,7 +164,7 @@ def test_a_pull_request_that_cannot_be_read_is_not_called_merged(runtime: Runtim
     record_execution(runtime, change.id, pull_request=PULL)
     waiting = time.passes(30, change.id)
     assert list_stages(waiting) == ["opened"]
-    assert "I cannot read the pull request" in waiting.render_text("")
+    assert "I cannot read the pull request" in render_change_text(waiting, "")
 
 
 @pytest.mark.parametrize("merged", [True, False])
@@ -187,7 +188,7 @@ def test_a_pull_request_is_followed_until_the_object_has_its_value_or_it_is_clos
                 transaction.apply_transition("propose", actor="preview")
             record_execution(runtime, id, pull_request=PULL)
             time = FollowUpClock(runtime)
-            assert "waits for a person to merge" in time.passes(0.1, id).render_text("")
+            assert "waits for a person to merge" in render_change_text(time.passes(0.1, id), "")
             pull |= {"state": "closed", "merged": merged}
             assert list_stages(time.passes(3, id)) == ["opened", "merged" if merged else "closed"]
             kube.objects["shop", "web"]["spec"]["replicas"] = 3

@@ -10,6 +10,7 @@ import pytest
 
 from interlock.agent.changes.follow_up.report import list_follow_up_turns
 from interlock.agent.incidents.client import IncidentClient
+from interlock.approvals.record.change_text import render_change_text
 from interlock.core.identity import Principal
 from interlock.replay.manifest import Replay
 from interlock.replay.server import create_replay_server
@@ -152,7 +153,7 @@ def test_a_failed_rollback_is_judged_again_after_its_pod_is_replaced(
     rollback = thread.read(rollback_id)
     assert list_stages(rollback) == ["not_helped", "applied", stage]
     assert rollback.should_offer_undo is (backlog == BROKEN)
-    assert ("to undo" in rollback.render_text("")) is (backlog == BROKEN)
+    assert ("to undo" in render_change_text(rollback, "")) is (backlog == BROKEN)
 
 
 def test_no_verdict_comes_while_the_next_change_waits_or_runs(open_thread: OpenThread) -> None:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import pytest
 
+from interlock.approvals.record.change_text import render_change_text
 from interlock.core.identity import Principal
 from interlock.surfaces.slack.approvers import SlackApprovers
 from interlock.surfaces.slack.changes import build_change_message
@@ -73,7 +74,7 @@ def test_an_owner_without_the_right_is_not_asked_and_the_card_says_so(open_owned
     SlackApprovers(desk.runtime, desk.client).request_approval(change)
     assert list_recipients(slack) == ["UBO", "UCY"]
     assert not desk.client.is_eligible_approver(Principal(DEE), change)
-    assert "No known owner may approve" in change.render_text("")
+    assert "No known owner may approve" in render_change_text(change, "")
     assert "No known owner may approve" in str(build_change_message(change, ""))
 
 

@@ -11,6 +11,7 @@ import pytest
 from interlock.approvals.client.change_client import ChangeClient
 from interlock.approvals.clusters.field_ownership import LAST_APPLIED_ANNOTATION
 from interlock.approvals.gate.connector import ClusterConnection
+from interlock.approvals.record.change_text import render_change_text
 from interlock.core.clusters.discovery import ResourceType
 from interlock.core.clusters.revisions import RESTARTED_AT_ANNOTATION
 from interlock.core.errors import Forbidden
@@ -338,7 +339,7 @@ def test_a_change_names_who_can_still_approve_and_says_when_too_few_can(gate):
         "it needs 5 more approvals, and Interlock knows only 3 who can approve" in change.approvers.shortage
     )
     models_view = gate.change_client.get(gate.who("ana", "mcp"), change.id)
-    assert "Too few approvers have signed in yet" in models_view.render_text("")
+    assert "Too few approvers have signed in yet" in render_change_text(models_view, "")
     assert "oidc:dan" not in json.dumps(models_view.to_json())
 
 

@@ -8,6 +8,7 @@ from contextlib import closing
 import pytest
 
 from interlock.approvals.pull_requests.text import build_draft_description
+from interlock.approvals.record.change_text import render_change_text
 from interlock.core.assessment.related_fields import list_related_lines
 from interlock.surfaces.slack.changes import build_change_message
 from tests.core.assessment.objects import build_object, build_workload
@@ -158,7 +159,7 @@ def test_a_replaced_secret_shows_neither_value(place, monkeypatch):
     change = request_planted_draft(canary, old_texts, new_texts)
     if place in ("key vault", "actions", "vault"):  # No draft may write a recognised secret.
         assert change.state == "DENIED" and "has a secret" in change.note
-        assert canary.value not in change.render_text("")
+        assert canary.value not in render_change_text(change, "")
     else:
         assert canary.value not in publish_change(change)
 

@@ -5,6 +5,7 @@ import threading
 import pytest
 
 from interlock.approvals.gate.rules.checks import RetryLater
+from interlock.approvals.record.change_text import render_change_text
 from interlock.core.errors import BadInput, PolicyDenied
 from interlock.core.messaging.chat_threads import Thread
 from interlock.core.messaging.inbox import Inbox, NewDelivery
@@ -93,7 +94,7 @@ def test_a_message_during_the_first_step_holds_the_second_until_it_is_withdrawn(
     gate.board.at_write = lambda: write_message(gate)
     assert gate.another(stop=WithdrawingWait()).execute_change(change.id) == "FAILED"
     assert len(gate.board.written) == 1
-    assert "stopped by oidc:ana" in gate.change_client.get_redacted_change(change.id).render_text("")
+    assert "stopped by oidc:ana" in render_change_text(gate.change_client.get_redacted_change(change.id), "")
 
 
 def test_a_stale_change_is_requested_again_and_needs_new_votes(gate):

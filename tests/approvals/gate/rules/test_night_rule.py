@@ -21,6 +21,7 @@ from interlock.approvals.gate.execution.preflight import PreflightValidator
 from interlock.approvals.gate.review.workflow import ApprovalWorkflow
 from interlock.approvals.gate.rules.checks import NoAnswer, ProposalInvalid, RetryLater
 from interlock.approvals.gate.rules.night_gate import NightGate
+from interlock.approvals.record.change_text import render_change_text
 from interlock.approvals.record.changes import Change
 from interlock.core.audit.keys import load_or_create_signing_key
 from interlock.core.clusters.settings import ClustersSettings
@@ -116,7 +117,7 @@ def test_one_person_on_call_approves_alone_and_every_record_says_so(night: Night
     assert record.body["night_rule"]["alert"] == ALERT_NAME
     assert change.to_json()["decisions"][0]["night_alert"] == ALERT_NAME
     assert change.to_json()["night_approval"]["review"] is None
-    assert "approved this alone" in change.render_text("")
+    assert "approved this alone" in render_change_text(change, "")
     assert "approved alone under the night rule" in [
         event.note for event in night.change_store.read_history(change.id)
     ]

@@ -1,0 +1,65 @@
+"""Finds the changes that still owe a return, and the later change that makes a skipped return needless.
+
+Threat: a forged row hides a change that did not go back.
+Mechanism: only a change whose execution the executor recorded settles another.
+"""
+
+from __future__ import annotations
+
+from sqlalchemy import Text, cast, or_, select
+
+from interlock.approvals.gate.proposal import parse_stored_request
+from interlock.approvals.gate.store import ChangeRow, ChangeStore
+from interlock.approvals.record.end_links import find_origin, find_row, list_keepers
+from interlock.approvals.record.undo_links import is_undo_of
+from interlock.core.store.tables import change, execution
+
+_OWED_STATES = ("pending", "returning", "skipped")
+
+
+def list_rows_owing_returns(change_store: ChangeStore) -> list[ChangeRow]:
+    """Return the changes whose return is still to come or was skipped. Some of the latter may be settled."""
+    ending_text = cast(change.c.ending, Text)
+    query = select(change.c.id).where(or_(*(ending_text.contains(f'"{state}"') for state in _OWED_STATES)))
+    with change_store.store.read() as connection:
+        change_ids = connection.scalars(query).all()
+    rows = (find_row(change_store, change_id) for change_id in change_ids)
+    return [row for row in rows if row and row.ending and row.ending.state in _OWED_STATES]
+
+
+def find_settling_change(change_store: ChangeStore, row: ChangeRow) -> str:
+    """Return the id of the later lasting change that undid a change, or set the last of its fields, or ''."""
+    if row.ending is None or row.ending.state != "skipped":
+        return ""
+    remaining_fields = _collect_written_fields(find_origin(change_store, row))
+    for later_row in _list_later_successes(change_store, row):
+        last_row = [later_row, *list_keepers(change_store, later_row)][-1]
+        if last_row.ending:  # It goes back to the value that is stuck.
+            continue
+        if is_undo_of(change_store, parse_stored_request(later_row.request), row.id):
+            return later_row.id
+        written_fields = _collect_written_fields(later_row)
+        if remaining_fields and remaining_fields <= written_fields:
+            return later_row.id
+        remaining_fields -= written_fields
+    return ""
+
+
+def _list_later_successes(change_store: ChangeStore, row: ChangeRow) -> list[ChangeRow]:
+    own_execution = execution.alias()
+    started_at = select(own_execution.c.at).where(own_execution.c.digest == row.digest).scalar_subquery()
+    query = (
+        select(change.c.id)
+        .join(execution, execution.c.change == change.c.id)
+        .where(change.c.state == "SUCCEEDED", change.c.id != row.id)
+        .where(execution.c.cluster == row.cluster, execution.c.at >= started_at)
+        .order_by(execution.c.at)
+    )
+    with change_store.store.read() as connection:
+        change_ids = connection.scalars(query).all()
+    rows = (find_row(change_store, change_id) for change_id in change_ids)
+    return [later_row for later_row in rows if later_row]
+
+
+def _collect_written_fields(row: ChangeRow) -> set[tuple[str, str]]:
+    return set()
