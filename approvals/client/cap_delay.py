@@ -17,7 +17,7 @@ def find_cap_delay(
     change_store: ChangeStore, row: ChangeRow, proposal: Proposal, effective_policy: EffectivePolicy
 ) -> CapDelay | None:
     """Return the delay that the executions so far cause, or None if the change could start now."""
-    if proposal.returns:
+    if not proposal.is_capped:
         return None
     now = change_store.clock.now()
     rules = effective_policy.changes
@@ -41,6 +41,8 @@ def predict_cap_warning(
     change_store: ChangeStore, proposal: Proposal, effective_policy: EffectivePolicy
 ) -> str:
     """Return a clause about the cap that would hold a change that is not requested yet, or ''."""
+    if not proposal.is_capped:
+        return ""
     now = change_store.clock.now()
     attributes = effective_policy.build_attributes_from_proposal(proposal)
     counted = select_counted_changes(effective_policy.changes, attributes)

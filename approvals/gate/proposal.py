@@ -183,6 +183,11 @@ class Proposal:
     joiners: tuple[str, ...] = ()
     """The people who asked for the same later. They come from the sealed card, and are no part of the digest."""
 
+    @property
+    def is_capped(self) -> bool:
+        """Whether hourly caps hold and count it. A return was counted with its change, and a keep writes nothing."""
+        return not (self.returns or self.keeps)
+
     def to_canonical_json(self) -> bytes:
         """Return the proposal as the canonical JSON bytes that are stored and hashed."""
         return encode_canonical_json(convert_dataclass_to_json(self))

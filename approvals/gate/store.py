@@ -710,4 +710,4 @@ def _count_steps(document: bytes | None, digest: str, counted: CountedChanges) -
         return 1  # An execution still counts after its proposal was removed or altered.
     if counted not in ("all", "confined" if proposal.confined_to else "others"):
         return 0
-    return 0 if proposal.returns else proposal.step_count  # The original was counted.
+    return proposal.step_count if proposal.is_capped else 0

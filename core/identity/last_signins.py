@@ -143,6 +143,12 @@ class LastSignIns:
         latest_signin = self._find_latest_signin(signin.c.principal.in_(ids))
         return frozenset(latest_signin.groups if latest_signin else ())
 
+    def find_groups_of_any_age(self, ids: frozenset[str]) -> tuple[str, ...]:
+        """Return the groups of this person's last sign-in, also if it is no longer valid."""
+        query = select(signin.c.groups).where(signin.c.principal.in_(ids)).order_by(signin.c.at.desc())
+        with self._store.read() as connection:
+            return tuple(connection.scalar(query.limit(1)) or ())
+
     def find_groups_since(self, ids: frozenset[str], since: datetime) -> tuple[str, ...] | None:
         """Return the groups of this person's last sign-in, or None if there was none since that time."""
         start = since.astimezone(UTC).replace(microsecond=0)  # A token's time has whole seconds.

@@ -3,10 +3,15 @@
 from __future__ import annotations
 
 import threading
+from dataclasses import replace
 from datetime import timedelta
 
+from interlock.approvals.gate.connector import ClusterConnection
+from interlock.approvals.record.changes import Change
 from interlock.approvals.worker import MAX_PARALLEL_CHANGES, Worker
+from interlock.core.errors import Unreachable
 from interlock.core.messaging.outbox import Outbox
+from tests.support.gate.board import Board, DryRuns
 from tests.support.gate.world import World
 
 
@@ -99,4 +104,56 @@ def test_changes_that_wait_for_pods_occupy_no_writer(world: World) -> None:
         assert all(writes.acquire(timeout=30) for _ in namespaces)
         assert len(world.change_store.list_changes_in_states({"CLAIMED"})) == len(namespaces)
     finally:
+        worker.stop()
+
+
+def test_a_silent_cluster_delays_no_preview_and_no_write_in_another(world: World) -> None:
+    released, is_written = threading.Event(), threading.Event()
+    open_healthy_connection = world.open_connection
+    edge = Board(name="edge")
+
+    def open_connection(cluster: str) -> ClusterConnection:
+        connection = open_healthy_connection("prod")
+        if cluster == "prod":
+            return connection
+        context = replace(connection.context, cluster_reader=edge)
+        return replace(connection, context=context, previewer=DryRuns(edge))
+
+    def request_scale(cluster: str, namespace: str) -> Change:
+        args = {
+            "cluster": cluster,
+            "namespace": namespace,
+            "kind": "Deployment",
+            "name": "web",
+            "replicas": 4,
+        }
+        return world.change_client.request_change(world.who("ana"), "scale", args, reason="load")
+
+    def answer_late(_point: str) -> None:
+        released.wait(60)
+        raise Unreachable("the cluster does not answer")
+
+    world.open_connection = open_connection
+    for number in range(MAX_PARALLEL_CHANGES + 2):
+        edge.workload("web", f"team{number}")
+        change = request_scale("edge", f"team{number}")
+        if number:  # The first stays proposed, and is checked for being outdated.
+            world.say("ben", change)
+    world.approved("ana")
+    world.board.workload("web", "office")
+    world.waits = True
+    request_scale("edge", "shop")
+    healthy_request = request_scale("prod", "office")
+    is_previewed = threading.Event()
+    world.audit.observe(lambda record: is_previewed.set() if record.kind == "change.propose" else None)
+    world.clock.pass_by(minutes=1)
+    edge.reached = answer_late
+    world.board.at_write = is_written.set
+    worker = world.worker()
+    worker.start()
+    try:
+        assert is_written.wait(30) and is_previewed.wait(30)
+        assert world.state(healthy_request) == "PROPOSED"
+    finally:
+        released.set()
         worker.stop()

@@ -171,13 +171,17 @@ class Executor:
             )
         return "SUCCEEDED" if validated.proposal.keeps else self._execute_claimed_change(id, validated)
 
-    def recover_abandoned_changes(self) -> int:
-        """Recover the changes of executors that died, and return the number of changes whose state changed."""
+    def recover_abandoned_changes(self, cluster: str | None = None) -> int:
+        """Recover the changes of executors that died, in one cluster or in all. Return how many changed state."""
+
+        def is_in_cluster(row: ChangeRow) -> bool:
+            return cluster in (None, row.cluster)
+
         now, recovered_count = self._change_store.clock.now(), 0
-        for row in self._change_store.list_changes_in_states({"CLAIMED"}):
+        for row in self._change_store.list_changes_in_states({"CLAIMED"}, accept=is_in_cluster):
             if row.lease_until and row.lease_until <= now:
                 recovered_count += self._recorder.recover_expired_claim(row.id)
-        for row in self._change_store.list_changes_in_states({"OUTCOME_UNKNOWN"}):
+        for row in self._change_store.list_changes_in_states({"OUTCOME_UNKNOWN"}, accept=is_in_cluster):
             with suppress(TransitionNotAllowed):  # another executor was faster
                 recovered_count += self._resolve_unknown_outcome(row.id)
         return recovered_count

@@ -45,16 +45,19 @@ class OutdatedProposals:
 
     preflight: PreflightValidator
     redactor: Redactor
-    _checks: dict[str, _LastCheck] = field(default_factory=dict)
+    _checks_by_cluster: dict[str | None, dict[str, _LastCheck]] = field(default_factory=dict)
 
-    def close_outdated(self) -> int:
-        """Check the proposals that are due, and return how many were closed."""
+    def close_outdated(self, cluster: str | None = None) -> int:
+        """Check the proposals that are due, in one cluster or in all. Return how many were closed."""
         change_store = self.preflight.change_store
         rows = change_store.list_changes_in_states({"PROPOSED"}, limit=None)
-        self._checks = {row.id: self._checks.get(row.id) or _LastCheck(row.requested_at) for row in rows}
+        rows = [row for row in rows if cluster in (None, row.cluster)]
+        earlier_checks = self._checks_by_cluster.get(cluster, {})
+        checks = {row.id: earlier_checks.get(row.id) or _LastCheck(row.requested_at) for row in rows}
+        self._checks_by_cluster[cluster] = checks
         closed_count = 0
         for row in rows:
-            last_check = self._checks[row.id]
+            last_check = checks[row.id]
             if change_store.clock.now() - last_check.at < CHECK_INTERVAL:
                 continue
             last_check.at = change_store.clock.now()

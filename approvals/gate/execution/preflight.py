@@ -278,6 +278,7 @@ class PreflightValidator:
             require_signed_return(self.change_store.audit, proposal, signed_end)
             if signed_end.proposal.solo != effective_policy.solo:
                 raise ProposalInvalid("approvals.solo changed after the change was signed", "revoke")
+            effective_policy = effective_policy.adapt_to_return()
             # The alert that justified a change at night has usually ended by now.
             row, proposal, decisions, reads_alerts = (
                 signed_end.row,

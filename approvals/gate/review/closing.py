@@ -120,6 +120,8 @@ def _has_other_terms(row: ChangeRow, effective_policy: EffectivePolicy) -> bool:
 def _has_lost_requester(row: ChangeRow, effective_policy: EffectivePolicy) -> bool:
     try:
         proposal = row.load_proposal()
+        if proposal.returns:
+            effective_policy = effective_policy.adapt_to_return()
         if proposal.policy != effective_policy.version:
             require_requester_still_authorized(proposal, effective_policy)
     except PolicyDenied, Unreachable:  # The next pass asks again, and so does every vote.

@@ -1,7 +1,7 @@
 """Looks after the changes that have an end: reminds, requests the return, and tells people how it went.
 
-Each step runs under the lock of the change's row, so that several processes take it once. A return is requested
-again if its executor died or its write was lost. A pause that outlives its end is announced daily.
+Each step runs under the lock of the change's row, so that several processes take it once. A return that was cut off
+is requested again, with a back-off, until it is an hour late. A pause that outlives its end is announced daily.
 """
 
 from __future__ import annotations
@@ -31,6 +31,7 @@ from interlock.approvals.gate.rules.end_order import find_nested_end
 from interlock.approvals.gate.rules.signed_return import (
     MAX_LATENESS,
     SignedEnd,
+    compute_retry_delay,
     list_made_reversals,
     list_sent_numbers,
     load_signed_end,
@@ -46,7 +47,6 @@ from interlock.core.redaction import Redactor
 _MAX_REMINDER_LEAD = timedelta(hours=2)
 _PAUSE_CHECK_INTERVAL = timedelta(minutes=5)
 _PAUSE_NOTICE_INTERVAL = timedelta(days=1)
-_MAX_ATTEMPTS = 5
 _RUNNING_STATES = ("CLAIMED", "OUTCOME_UNKNOWN")
 
 
@@ -70,9 +70,12 @@ class EndSchedule:
     signer: Signer
     redactor: Redactor
 
-    def advance_due_ends(self) -> None:
+    def advance_due_ends(self, cluster: str | None = None) -> None:
+        """Take the next step for each end that is due, in one cluster or in all."""
         now = self.change_store.clock.now()
         for row in self.change_store.list_ending_changes(due_by=now):
+            if cluster not in (None, row.cluster):
+                continue
             try:
                 signed_end = load_signed_end(self.change_store, self.signer, row.id)
             except ProposalInvalid as invalid:
@@ -106,8 +109,9 @@ class EndSchedule:
     def _await_end(self, signed_end: SignedEnd, ending: Ending, now: datetime) -> _Step | None:
         end_time = signed_end.end.at
         if now >= end_time + MAX_LATENESS:
-            is_unknown = signed_end.row.state == "OUTCOME_UNKNOWN"
-            reason = "it is not known whether it was made" if is_unknown else TOO_LATE
+            reason = f"{TOO_LATE}; the last attempt: {ending.reason}" if ending.reason else TOO_LATE
+            if signed_end.row.state == "OUTCOME_UNKNOWN":
+                reason = "it is not known whether it was made"
             return self._skip_return(signed_end, ending, reason, now)
         if signed_end.row.state in _RUNNING_STATES:
             return None
@@ -148,12 +152,11 @@ class EndSchedule:
             survey is None or bool(survey.due)
         )
         was_early = is_unwritten and now < signed_end.end.at
-        if was_early or (was_cut_off and ending.attempt_count < _MAX_ATTEMPTS):
-            return _Step(ending.model_copy(update={"state": "pending", "by": ""}), now)
+        if was_early or was_cut_off:
+            fields = {"state": "pending", "by": "", "reason": "" if was_early else attempt.note}
+            return _Step(ending.model_copy(update=fields), now + compute_retry_delay(ending.attempt_count))
         reason = TOO_LATE if attempt.state == "EXPIRED" else attempt.note
-        if survey is None and not is_unwritten:
-            reason = "its objects could not be read afterwards"
-        elif survey and not survey.due:
+        if survey and not survey.due:
             reason = self.redactor.clean_text(survey.obstacle)
         return self._skip_return(signed_end, ending, reason, now)
 

@@ -10,6 +10,7 @@ import secrets
 from collections.abc import Iterable
 from dataclasses import dataclass, replace
 from datetime import datetime
+from http import HTTPStatus
 
 from interlock.approvals.clusters.actions.end_change import EndArgs
 from interlock.approvals.clusters.actions.restore_fields import (
@@ -20,7 +21,7 @@ from interlock.approvals.clusters.actions.restore_fields import (
 )
 from interlock.approvals.clusters.ownership import is_pause
 from interlock.approvals.contract.context import ActionContext
-from interlock.approvals.contract.errors import NothingToDo
+from interlock.approvals.contract.errors import ApiStatusError, Conflict, NothingToDo
 from interlock.approvals.contract.model import Preview
 from interlock.approvals.contract.writes import predict_object_after_write
 from interlock.approvals.gate.connector import ClusterConnector
@@ -52,7 +53,7 @@ from interlock.core.audit.log import AuditLog
 from interlock.core.clock import format_stored_time
 from interlock.core.clusters.object_diff import Object
 from interlock.core.clusters.objects import KubeObject
-from interlock.core.errors import BadInput, NotFound, PolicyDenied
+from interlock.core.errors import BadInput, NotFound, PolicyDenied, Unreachable
 from interlock.core.redaction import Redactor
 
 ALREADY_BACK = "its fields are back already"
@@ -76,6 +77,10 @@ class ReturnBuilder:
             self._build_and_store(row, request, effective_policy)
         except (ProposalInvalid, RetryLater) as error:
             raise BadInput(error.message) from None
+        except ApiStatusError as error:
+            if isinstance(error, Conflict) or error.status == HTTPStatus.TOO_MANY_REQUESTS:
+                raise Unreachable(f"the dry run of a return must be repeated: {error.message}") from None
+            raise
 
     def _build_and_store(
         self, row: ChangeRow, request: ChangeRequest, effective_policy: EffectivePolicy

@@ -211,7 +211,7 @@ def enforce_freezes_and_caps(
         until_text = f" until {freeze.until:%Y-%m-%d %H:%M} UTC" if freeze.until else ""
         raise RetryLater(f"{freeze.name} freezes such changes{until_text}")
     cap_violation = over_cap(
-        effective_policy.changes, attributes, () if proposal.returns else execution_times, now
+        effective_policy.changes, attributes, execution_times if proposal.is_capped else (), now
     )
     if cap_violation:
         raise RetryLater(cap_violation)

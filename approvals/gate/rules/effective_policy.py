@@ -101,6 +101,13 @@ class EffectivePolicy:
     decider_rules: tuple[str, ...] = ()
     trusts_login_groups: bool = False
     """Whether a verified login says which groups a signer is in. Otherwise only `get_groups` does."""
+    find_last_groups: Callable[[str], tuple[str, ...]] = lambda _: ()
+    """Gives the groups of a person's last sign-in, however old it is."""
+    accepts_old_signins: bool = False
+
+    def adapt_to_return(self) -> EffectivePolicy:
+        """Return the policy for a return. Its people had their rights when they signed, and age withdraws none."""
+        return replace(self, accepts_old_signins=True)
 
     def require_readable_sources(self, principal: Principal, stored_rules: Sequence[SourceAccess]) -> None:
         """Raise PolicyDenied unless the principal meets the current rules of these sources and the stored ones.
@@ -167,6 +174,8 @@ class EffectivePolicy:
 
         Raises Unreachable if the policy could not decide. That means neither allowed nor denied.
         """
+        if self.accepts_old_signins and act == "request":
+            groups = self.find_last_groups(principal)
         for authz_request in scope.list_authz_requests(act):
             decision = authorize(self.policy, Principal(principal, kind, groups), authz_request)
             if decision.rule == POLICY_ERROR_RULE:
@@ -388,6 +397,7 @@ class PolicyReloader:
                 decider_rules=tuple(policy.access.approve),
                 find_linked_ids=links.find_linked_ids,
                 lacks_address=links.lacks_address,
+                find_last_groups=self._find_last_groups,
             )
         if not self._solo:
             return self._build_effective_policy(LocalReadPolicy(), None, "default", lambda _: frozenset())
@@ -427,6 +437,10 @@ class PolicyReloader:
             return tuple(signins.get_last_known_groups(ids))
         newer_groups = signins.find_groups_since(ids, at)
         return groups if newer_groups is None else newer_groups
+
+    def _find_last_groups(self, person_id: str) -> tuple[str, ...]:
+        signins = LastSignIns(self._store, self._clock)
+        return signins.find_groups_of_any_age(self._people.list_ids_of_person(person_id))
 
     def _list_known_people(self, policy: Policy) -> list[Principal]:
         groups_by_id: dict[str, tuple[str, ...]] = {}

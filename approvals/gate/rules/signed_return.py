@@ -30,6 +30,8 @@ from interlock.core.errors import BadInput, NotFound, PolicyDenied
 from interlock.core.formats.json_view import JsonView
 
 MAX_LATENESS = timedelta(hours=1)
+_SHORTEST_RETRY_DELAY = timedelta(seconds=5)
+_LONGEST_RETRY_DELAY = timedelta(minutes=5)
 
 
 @dataclass(frozen=True)
@@ -40,6 +42,14 @@ class SignedEnd:
     proposal: Proposal
     decisions: tuple[Decision, ...]
     end: End
+
+
+def compute_retry_delay(failure_count: int) -> timedelta:
+    """Return how long a return waits after so many failed attempts. The first repetition follows at once."""
+    if failure_count < 2:
+        return timedelta()
+    doublings = min(failure_count - 2, 10)
+    return min(_SHORTEST_RETRY_DELAY * (1 << doublings), _LONGEST_RETRY_DELAY)
 
 
 def load_signed_end(change_store: ChangeStore, signer: Signer, change_id: str) -> SignedEnd:

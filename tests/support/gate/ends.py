@@ -9,13 +9,16 @@ from sqlalchemy import select, update
 
 from interlock.approvals.gate.rules.checks import RetryLater
 from interlock.approvals.gate.states import TransitionNotAllowed
+from interlock.approvals.gate.store import ChangeStore
 from interlock.approvals.registry import find_action
+from interlock.core.audit import AuditLog
 from interlock.core.errors import InterlockError
 from interlock.core.store.tables import change as change_table
 from interlock.core.store.tables import outbox
 from tests.approvals.tasks.gate import build_step
 from tests.support.gate.machine_stores import on_sqlite
 from tests.support.gate.properties.shop import DEPLOYMENTS, Shop
+from tests.support.gate.world import PEOPLE
 
 APPLICATIONS = "applications.argoproj.io"
 SYNC_POLICY = {"automated": {"prune": True, "selfHeal": True}, "retry": {"limit": 0}}
@@ -39,6 +42,13 @@ class EndGate(Shop):
         self.add_application("mail")
         annotations = self.get_workload("mail")["metadata"]["annotations"]
         annotations["argocd.argoproj.io/tracking-id"] = "mail:apps/Deployment:shop/mail"
+
+    def use_store(self, store):
+        """Go on with another database, and the same cluster, key and policy."""
+        self.store = store
+        self.audit = AuditLog(store, self.clock)
+        self.change_store = ChangeStore(store, self.audit, self.clock)
+        self.restart(PEOPLE)
 
     def add_application(self, name, **metadata):
         spec = {"destination": {"name": "in-cluster"}, "syncPolicy": deepcopy(SYNC_POLICY)}

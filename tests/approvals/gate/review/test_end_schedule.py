@@ -121,21 +121,17 @@ def test_a_return_that_left_something_due_is_tried_again_only_if_it_was_early_or
         (("12:59", "OUTCOME_UNKNOWN"), ("returning", "")),
         (("13:00", "OUTCOME_UNKNOWN"), ("skipped", unknown_reason)),
         (("13:59", "DENIED"), ("pending", "")),
-        (("13:59", "FAILED", None, 5), ("skipped", "its note")),
+        (("13:59", "FAILED"), ("pending", "its note")),
         (("14:00", "DENIED"), ("skipped", "its note")),
         (("14:00", "EXPIRED"), ("skipped", TOO_LATE)),
-        *((("14:00", state, None, 4), ("pending", "")) for state in ("SUCCEEDED", "FAILED", "STALE")),
+        *((("14:00", state, None, 4), ("pending", "its note")) for state in ("SUCCEEDED", "FAILED", "STALE")),
     ):
         assert judge_attempt(gate, change, attempt, *arguments) == result, arguments
     advance_end(gate, change, "14:00", ending=END | {"state": "returning", "by": "chg-0"})
     assert read_ending(gate, change).reason == "the record of its return is gone"
     gate.board.down = True
-    assert judge_attempt(gate, change, attempt, "14:00", "FAILED") == ("pending", "")
+    assert judge_attempt(gate, change, attempt, "14:00", "FAILED") == ("pending", "its note")
     assert judge_attempt(gate, change, attempt, "14:00", "DENIED") == ("skipped", "its note")
-    assert (
-        judge_attempt(gate, change, attempt, "14:00", "FAILED", None, 5)[1]
-        == "its objects could not be read afterwards"
-    )
     gate.board.down = False
     gate.set_replicas_by_hand("ranker", 7)
     assert judge_attempt(gate, change, attempt, "14:00", "FAILED")[1].startswith("somebody else")
