@@ -61,4 +61,4 @@ class StoredOwnWrites:
             digests = connection.scalars(query.order_by(execution.c.at.desc())).all()
         numbers = range(1, MAX_STEPS + 1)
         step_stamps = (compute_step_stamp(digest, number) for digest in digests for number in numbers)
-        return stamp in digests or stamp in step_stamps
+        return stamp in digests or any(step_stamp == stamp for step_stamp in step_stamps)
