@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from interlock.approvals.record.changes import NOT_WORKING_NOTE, Change
+from interlock.approvals.record.changes import Change
 from interlock.core.identity.display_names import DisplayNames
 from interlock.surfaces.change_summary import describe_requested_action
 
@@ -71,5 +71,7 @@ def describe_change_state(change: Change) -> str:
     if change.redone_by:
         return "taken back, and then made again"
     return (
-        NOT_WORKING_NOTE if change.note == NOT_WORKING_NOTE else _DESCRIPTION_BY_STATE.get(change.state, "")
+        "made and not working"
+        if change.cause == "not_working"
+        else _DESCRIPTION_BY_STATE.get(change.state, "")
     )

@@ -83,7 +83,6 @@ from interlock.approvals.gate.targets import list_requested_operations, read_rec
 from interlock.approvals.pull_requests.action import PullRequestAction
 from interlock.approvals.record.changes import (
     HIDDEN_REASON_NOTICE,
-    REPLACEMENT_NOTE_PREFIX,
     Change,
     generate_change_id,
     list_shown_namespaces,
@@ -95,6 +94,7 @@ from interlock.approvals.record.undo_links import (
     omit_copied_args,
 )
 from interlock.approvals.record.withdrawals import (
+    find_replacing_id,
     record_hold_event,
     record_leaving,
     record_withdrawal,
@@ -559,11 +559,17 @@ class ChangeClient(ChangeViewer):
         return self.get_redacted_change(change.id)
 
     def withdraw_change(
-        self, principal: Principal, change_id: str, *, note: str, stops_run: bool = False
+        self,
+        principal: Principal,
+        change_id: str,
+        *,
+        note: str,
+        stops_run: bool = False,
+        replaced_by: str = "",
     ) -> Change:
         """Keep an open change from ever running. In split mode, its state follows with the worker's next pass.
 
-        With `stops_run`, a change that has started ends before its next step.
+        With `stops_run`, a change that has started ends before its next step. `replaced_by` is the id of its correction.
         Raises PolicyDenied if the principal is no author, and TransitionNotAllowed if it is too late.
         """
         change = self.get(principal, change_id)
@@ -581,6 +587,7 @@ class ChangeClient(ChangeViewer):
             actor=author_id,
             note=self._redactor.clean_text(note),
             stops_run=stops_run,
+            replaced_by=replaced_by,
         )
         if self._can_close_changes:
             revoke_withdrawn_changes(self._change_store)
@@ -597,12 +604,9 @@ class ChangeClient(ChangeViewer):
         rows = self._change_store.list_changes_in_states(
             ("REQUESTED", "PROPOSED", "REVOKED"), conversation=conversation
         )
-        return {
-            row.id: entry.note.removeprefix(REPLACEMENT_NOTE_PREFIX)
-            for row in sorted(rows, key=lambda row: row.requested_at)
-            for entry in self._change_store.read_history(row.id)
-            if entry.event == WITHDRAW_EVENT and entry.note.startswith(REPLACEMENT_NOTE_PREFIX)
-        }
+        rows.sort(key=lambda row: row.requested_at)
+        replacing_ids = {row.id: find_replacing_id(self._change_store, row.id) for row in rows}
+        return {old_id: new_id for old_id, new_id in replacing_ids.items() if new_id}
 
     def can_request_change(self, principal: Principal, scope: ActionScope) -> bool:
         """Return whether the policy lets the principal request this. Raises PolicyDenied if it cannot decide."""

@@ -40,6 +40,7 @@ from interlock.approvals.record.night_approvals import list_night_approvals
 from interlock.approvals.record.reader import ChangeReader
 from interlock.approvals.record.undo_links import list_claimed_originals
 from interlock.approvals.record.view import UNFINISHED_STATES, build_change_view
+from interlock.approvals.record.withdrawals import REPLACE_EVENT
 from interlock.core.authorization import authorize
 from interlock.core.clock import format_stored_time
 from interlock.core.errors import BadInput, InterlockError, NotFound, PolicyDenied, UnknownName
@@ -175,7 +176,9 @@ class ChangeViewer(ChangeReader):
         Raises NotFound or PolicyDenied as `get` does.
         """
         change = self.get(principal, change_id)
-        events = self._change_store.read_history(change.id)
+        events = [
+            event for event in self._change_store.read_history(change.id) if event.event != REPLACE_EVENT
+        ]
         if change.is_scheduled:
             events[:1] = [replace(event, principal="interlock") for event in events[:1]]
         events += self._list_later_events(principal, change)

@@ -16,6 +16,12 @@ _FAILURE_REASONS = (
     "BackoffLimitExceeded", "DeadlineExceeded", "FailedIndexes", "MaxFailedIndexesExceeded", "PodFailurePolicy",
 )  # fmt: skip
 """The API's reasons of the condition `Failed`. Other warnings, such as `FailedCreate`, end no Job."""
+_PHRASE_BY_OUTCOME = {
+    "failed": "failed",
+    "unknown": "is gone, and how it ended is not known",
+    "succeeded": "completed",
+}
+"""Worst first."""
 
 
 @dataclass(frozen=True)
@@ -25,12 +31,29 @@ class JobEnding:
     outcome: Literal["succeeded", "failed", "unknown"]
     reason: str = ""
 
-    def format_sentence(self, namespace: str, name: str) -> str:
+    @property
+    def phrase(self) -> str:
+        """What follows the Job in a sentence. It names no object."""
+        return _PHRASE_BY_OUTCOME[self.outcome]
+
+
+@dataclass(frozen=True)
+class EndedJob:
+    """A Job that a change started, and how it ended."""
+
+    namespace: str
+    name: str
+    ending: JobEnding
+
+    def format_sentence(self) -> str:
         """Return the sentence without a full stop."""
-        phrase = {"succeeded": "completed", "failed": "failed", "unknown": GONE_PHRASE}[self.outcome]
-        return f"{JOB_SENTENCE_START}{namespace}/{name} {phrase}" + (
-            f": {self.reason}" if self.reason else ""
-        )
+        sentence = f"The Job {self.namespace}/{self.name} {self.ending.phrase}"
+        return f"{sentence}: {self.ending.reason}" if self.ending.reason else sentence
+
+
+def select_worst_ending(jobs: Iterable[EndedJob]) -> JobEnding:
+    outcomes = list(_PHRASE_BY_OUTCOME)
+    return min((job.ending for job in jobs), key=lambda ending: outcomes.index(ending.outcome))
 
 
 def find_job_ending(job: KubeObject) -> JobEnding | None:

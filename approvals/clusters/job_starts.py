@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Literal, override
 
-from interlock.approvals.clusters.job_endings import find_job_ending, read_deleted_job_ending
+from interlock.approvals.clusters.job_endings import EndedJob, find_job_ending, read_deleted_job_ending
 from interlock.approvals.contract.action import Action
 from interlock.approvals.contract.context import ActionContext, ObservedState
 from interlock.approvals.contract.model import (
@@ -42,10 +42,10 @@ class JobStartAction(Action[ArgsT]):
             is_suspended = job is not None and job.get_bool("spec", "suspend")
             progress = "is suspended, and starts when its queue admits it" if is_suspended else "is running"
             return build_effect_status("verified", f"{job} {progress}")
-        sentence = ending.format_sentence(namespace, name)
+        ended_job = EndedJob(namespace, name, ending)
         # A Job that is gone was created all the same.
         state: Literal["failed", "verified"] = "failed" if ending.outcome == "failed" else "verified"
-        return EffectStatus(state, Untrusted(sentence), note=sentence)
+        return EffectStatus(state, Untrusted(ended_job.format_sentence()), job=ended_job)
 
     @override
     def list_pods_to_monitor(

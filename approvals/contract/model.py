@@ -12,6 +12,7 @@ from typing import Annotated, Literal, TypeVar
 from pydantic import BaseModel, ConfigDict, Field, JsonValue, StringConstraints
 
 from interlock.approvals.clusters.blast_radius import BlastRadius
+from interlock.approvals.clusters.job_endings import EndedJob
 from interlock.approvals.contract.errors import Stale
 from interlock.approvals.contract.writes import OutgoingWrite, Verb
 from interlock.approvals.pull_requests.repositories import PullRequest
@@ -263,6 +264,8 @@ class EffectStatus:
     pull_request: PullRequest | None = None
     note: str = ""
     """Replaces the usual note on the finished change."""
+    job: EndedJob | None = None
+    """The Job that the change started, if it has ended. Its end is then the note on the finished change."""
     inverse: UndoRequest | None = None
     """The undo, if only the effect reveals it."""
     has_changed: bool = True

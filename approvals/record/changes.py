@@ -10,7 +10,6 @@ from hashlib import sha256
 
 from pydantic import JsonValue
 
-from interlock.approvals.clusters.job_endings import GONE_PHRASE
 from interlock.approvals.clusters.ownership import PAUSE_ACTION
 from interlock.approvals.gate.decisions import Decision
 from interlock.approvals.gate.endings import Ending
@@ -19,9 +18,10 @@ from interlock.approvals.record.cap_delay import CapDelay
 from interlock.approvals.record.card import Card
 from interlock.approvals.record.follow_ups import FollowUp
 from interlock.approvals.record.night_approvals import NightApproval
-from interlock.approvals.record.outcome import Outcome
+from interlock.approvals.record.outcome import Cause, Outcome
 from interlock.approvals.record.relations import EarlierRequest, Rerun, Starter
 from interlock.approvals.record.remaining_approvers import RemainingApprovers
+from interlock.approvals.record.sent_writes import SentWrite
 from interlock.approvals.sequences.request_steps import list_request_steps
 from interlock.core.authorization import NO_NAMESPACE, TRIAGE_SURFACE
 from interlock.core.clock import format_stored_time
@@ -29,10 +29,7 @@ from interlock.core.clusters.namespace_labels import list_silence_namespaces
 from interlock.core.formats.json_view import JsonView
 from interlock.core.policy.restricted_text import RestrictedText
 
-NOT_WORKING_NOTE = "made and not working"
-"""The note on a change that was applied but whose pods do not run."""
 REPLACEMENT_NOTE_PREFIX = "replaced by "
-"""The stored note of a corrected request is this prefix and the id of the new one."""
 HIDDEN_REASON_NOTICE = "The reason is hidden here, because it may repeat data that not every reader may see."
 
 
@@ -65,6 +62,9 @@ class Change:
     decisions: tuple[Decision, ...]
     note: str
     outcome: Outcome | None
+    cause: Cause = "other"
+    writes: tuple[SentWrite, ...] = ()
+    """When each write was sent, oldest first. An earlier release did not store all of them."""
     written_at: datetime | None = None
     """When its first write was sent, or None if it wrote nothing. For a row of an earlier release, when it started."""
     follow_up: FollowUp | None = None
@@ -156,8 +156,7 @@ class Change:
     @property
     def can_be_requested_again(self) -> bool:
         """Whether it went stale, or a halt cancelled it. A draft names its files' old content, and must be drafted again."""
-        was_halted = self.state == "REVOKED" and self.note.startswith(("halted: ", "changes are halted: "))
-        return (self.state == "STALE" or was_halted) and "draft" not in self.args
+        return (self.state == "STALE" or self.cause == "halted") and "draft" not in self.args
 
     @property
     def namespaces(self) -> list[str]:
@@ -195,7 +194,9 @@ class Change:
     @property
     def has_lost_job(self) -> bool:
         """Whether it counts as failed only because its Job was deleted before anybody saw how it ended."""
-        return self.state == "FAILED" and self.note.endswith(GONE_PHRASE)
+        if self.state != "FAILED" or self.cause != "job_ended" or self.outcome is None:
+            return False
+        return any(job.ending.outcome == "unknown" for job in self.outcome.jobs)
 
     def matches_request(self, action: str, args: Mapping[str, JsonValue]) -> bool:
         """Return whether this is that request, apart from the arguments that requesting adds."""

@@ -9,17 +9,88 @@ from __future__ import annotations
 import json
 import re
 from collections.abc import Mapping, Sequence
+from contextlib import suppress
+from dataclasses import replace
 
-from pydantic import JsonValue
+from pydantic import JsonValue, TypeAdapter
 
+from interlock.approvals.clusters.job_endings import EndedJob, JobEnding
+from interlock.approvals.gate.store import ChangeRow
 from interlock.approvals.record.differences import CardDifference
-from interlock.core.formats.json_view import JsonView
+from interlock.approvals.record.follow_ups import FollowUp
+from interlock.approvals.record.outcome import Cause, Outcome
+from interlock.approvals.sequences.progress import StepProgress, StepResult, list_step_results
+from interlock.core.formats.json_view import JsonView, view_json
+from interlock.core.strict_model import defer_type_adapter
 
 _ARROW = " -> "
 _NOTHING = "(nothing)"
 _STEP_HEADING = re.compile(r"(?:back from )?step (?P<number>\d{1,4}), (?P<action>\S+) ")
 _TASK_PATHS = ("Job", "Call", "Target")
 _LINE_KEYS = ("diff", "steps", "return_diff")
+_CAUSE_BY_NOTE: Mapping[str, Cause] = {
+    "applied and read back": "applied",
+    "every step was applied and read back": "applied",
+    "made and not working": "not_working",
+}
+_REPLACEMENT_NOTE = re.compile(r"replaced by (?P<id>chg-\w+)")
+_ENDING_BY_PHRASE = {
+    "completed": JobEnding("succeeded"),
+    "failed": JobEnding("failed"),
+    "is gone, and how it ended is not known": JobEnding("unknown"),
+}
+_JOB_SENTENCE = re.compile(
+    rf"The Job (?P<namespace>[\w-]+)/(?P<name>[\w.-]+) (?P<phrase>{'|'.join(_ENDING_BY_PHRASE)})(?:: (?P<reason>\w+))?"
+)
+_PROGRESS_ADAPTER: TypeAdapter[list[StepProgress]] = defer_type_adapter(list[StepProgress])
+
+
+def infer_cause(row: ChangeRow) -> Cause:
+    """Return why a change ended, from its note."""
+    if row.state == "REVOKED":
+        if row.note.startswith(("halted: ", "changes are halted: ")):
+            return "halted"
+        return "replaced" if parse_replacing_id(row.note) else "other"
+    if row.state not in ("SUCCEEDED", "FAILED"):
+        return "other"
+    return "job_ended" if _JOB_SENTENCE.fullmatch(row.note) else _CAUSE_BY_NOTE.get(row.note, "other")
+
+
+def parse_replacing_id(note: str) -> str:
+    """Return the id of the request that corrects a withdrawn one, or ''."""
+    match = _REPLACEMENT_NOTE.fullmatch(note)
+    return match["id"] if match else ""
+
+
+def add_steps_and_jobs(outcome: Outcome, row: ChangeRow) -> Outcome:
+    """The steps come from the stored progress, which was always typed."""
+    request = row.request_fields
+    actions = [step.get_text("action") for step in request.get_children("args", "steps")]
+    if not actions:
+        return replace(outcome, jobs=parse_ended_jobs(row.note) if infer_cause(row) == "job_ended" else ())
+    steps: tuple[StepResult, ...] = ()
+    with suppress(ValueError):  # A change that sent nothing has no progress.
+        records = _PROGRESS_ADAPTER.validate_python(view_json(row.plan).get_value("progress"))
+        steps = list_step_results(actions, records)
+    # A task prints what it likes, so only Interlock's own evidence counts.
+    jobs = [job for step in steps if step.action != "run-task" for job in parse_ended_jobs(step.evidence)]
+    return replace(outcome, steps=steps, jobs=tuple(jobs))
+
+
+def add_followed_jobs(follow_up: FollowUp) -> FollowUp:
+    """Return the follow-up with the Jobs whose end a milestone tells."""
+    if follow_up.ended_jobs or follow_up.request_outcome in ("", "awaited"):
+        return follow_up
+    texts = (milestone.text for milestone in follow_up.milestones if _JOB_SENTENCE.match(milestone.text))
+    return follow_up.model_copy(update={"ended_jobs": parse_ended_jobs(next(texts, ""))})
+
+
+def parse_ended_jobs(text: str) -> tuple[EndedJob, ...]:
+    jobs = []
+    for match in _JOB_SENTENCE.finditer(text):
+        ending = replace(_ENDING_BY_PHRASE[match["phrase"]], reason=match["reason"] or "")
+        jobs.append(EndedJob(match["namespace"], match["name"], ending))
+    return tuple(jobs)
 
 
 def add_card_differences(card: object) -> object:

@@ -15,6 +15,7 @@ from typing import Literal
 from pydantic import Field, JsonValue, ValidationError
 from sqlalchemy import Connection, bindparam, func, insert, or_, select, text, update
 
+from interlock.approvals.clusters.job_endings import EndedJob
 from interlock.approvals.record.symptoms import MeasuredSymptom, SymptomSample
 from interlock.core.clock import Clock, format_stored_time, parse_time
 from interlock.core.formats.json_view import view_json
@@ -67,6 +68,8 @@ class FollowUp(StrictModel):
     """Whether the last check found no symptom, but a workload that the change touched and that fails since."""
     request_outcome: RequestOutcome = Field(default="", exclude_if=lambda outcome: not outcome)
     """What was read of the Job or the declared request's run that it started. Its success ends no symptom by itself."""
+    ended_jobs: tuple[EndedJob, ...] = Field(default=(), exclude_if=lambda jobs: not jobs)
+    """How the Jobs that it started ended, once none of them runs. A Job that could not be read is missing."""
     is_later_attempt: bool = Field(default=False, exclude_if=lambda is_later: not is_later)
     """Whether `request_outcome` is that of a later attempt than the one that the request started."""
     ran_after_recovery: bool = Field(default=False, exclude_if=lambda is_late: not is_late)

@@ -3,14 +3,14 @@
 from __future__ import annotations
 
 import json
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Sequence
 from dataclasses import replace
-from datetime import datetime
 from functools import cache
-from typing import Any
+from typing import Any, cast, get_args
 
-from pydantic import JsonValue, TypeAdapter
+from pydantic import TypeAdapter
 
+from interlock.approvals.clusters.actions.end_change import KEEP_ACTION
 from interlock.approvals.contract.action import Action
 from interlock.approvals.gate.decisions import SignedDecision, parse_unverified_decision
 from interlock.approvals.gate.proposal import ChangeRequest, parse_stored_request
@@ -19,14 +19,17 @@ from interlock.approvals.gate.store import WITHDRAW_EVENT, ChangeRow, ChangeStor
 from interlock.approvals.record.card import parse_stored_card
 from interlock.approvals.record.card_restriction import parse_card_restriction
 from interlock.approvals.record.changes import HIDDEN_REASON_NOTICE, Change, omit_guarded_args
+from interlock.approvals.record.earlier_rows import add_followed_jobs, add_steps_and_jobs, infer_cause
 from interlock.approvals.record.follow_ups import FollowUp, FollowUpStore
 from interlock.approvals.record.night_approvals import NightApproval, find_night_approval
-from interlock.approvals.record.outcome import Outcome
+from interlock.approvals.record.outcome import CAUSE_FIELD, Cause, Outcome
 from interlock.approvals.record.related_changes import add_relations
+from interlock.approvals.record.sent_writes import SentWrite, list_sent_writes
 from interlock.approvals.record.withdrawals import list_leavers
 from interlock.approvals.registry import find_action
 from interlock.core.clock import parse_time
 from interlock.core.errors import BadInput
+from interlock.core.formats.json_view import view_json
 from interlock.core.identity import Principal
 from interlock.core.policy.restricted_text import ReaderCheck
 from interlock.core.policy.source_access import SourceAccess
@@ -72,11 +75,13 @@ class ChangeReader:
         args, _ = self._redactor.clean_value(dict(change.args))
         request = parse_stored_request(row.request)
         change = add_relations(change, row, self._change_store, self._redactor, may_be_undone=may_be_undone)
+        writes = self._list_writes(row, change.action)
         return replace(
             change,
             args=args if isinstance(args, dict) else {},
             target=self._redactor.clean_text(change.target),
-            written_at=self._find_first_write_time(row),
+            writes=writes,
+            written_at=writes[0].at if writes else None,
             follow_up=self._load_change_follow_up(change),
             night_approval=self._load_night_approval(change),
             stopped_by=self._find_stopper(row),
@@ -84,11 +89,17 @@ class ChangeReader:
             left_by=list_leavers(self._change_store, row.id) if request.requesters[1:] else (),
         )
 
-    def _find_first_write_time(self, row: ChangeRow) -> datetime | None:
-        if row.intent is None or has_ended_without_write(row.state, row.outcome):
-            return None
+    def _list_writes(self, row: ChangeRow, action: str) -> tuple[SentWrite, ...]:
+        # A keep writes nothing. Its intent is a copy of the kept change's.
+        if row.intent is None or action == KEEP_ACTION or has_ended_without_write(row.state, row.outcome):
+            return ()
+        with self._change_store.store.read() as connection:
+            writes = list_sent_writes(connection, row.id)
+        if writes:
+            return writes
+        # Earlier releases stored only the claim, which came seconds before the first write.
         history = self._change_store.read_history(row.id)
-        return next((parse_time(entry.at) for entry in history if entry.event == "claim"), None)
+        return tuple(SentWrite(parse_time(entry.at)) for entry in history if entry.event == "claim")[:1]
 
     def _find_stopper(self, row: ChangeRow) -> str:
         if row.state != "FAILED":
@@ -121,7 +132,7 @@ class ChangeReader:
         if change.state not in ("SUCCEEDED", "FAILED") and not is_unsettled_task:
             return None
         progress, _ = FollowUpStore(self._change_store.store, self._change_store.clock).get(change.id)
-        return progress.to_follow_up() if progress.milestones else None
+        return add_followed_jobs(progress.to_follow_up()) if progress.milestones else None
 
 
 def build_displayable_change(row: ChangeRow, decisions: Sequence[SignedDecision]) -> Change:
@@ -169,7 +180,8 @@ def _parse_change_row(row: ChangeRow, decisions: Sequence[SignedDecision]) -> Ch
         decisions=tuple(map(parse_unverified_decision, decisions)),
         note=row.note,
         ending=row.ending,
-        outcome=_parse_change_outcome(row.outcome) if row.outcome else None,
+        cause=_parse_cause(row),
+        outcome=_parse_change_outcome(row),
     )
 
 
@@ -185,8 +197,19 @@ def _describe_change_target(request: ChangeRequest, row: ChangeRow) -> str:
         return str((row.card or {}).get("target") or "what this version does not know")
 
 
-def _parse_change_outcome(outcome: Mapping[str, JsonValue]) -> Outcome:
-    return _get_outcome_type_adapter().validate_python(outcome)
+def _parse_cause(row: ChangeRow) -> Cause:
+    stored_cause = view_json(row.outcome).get_text(CAUSE_FIELD)
+    if not stored_cause:
+        return infer_cause(row)
+    return cast("Cause", stored_cause) if stored_cause in get_args(Cause) else "other"
+
+
+def _parse_change_outcome(row: ChangeRow) -> Outcome | None:
+    stored_keys = set(view_json(row.outcome).raw)
+    if not row.outcome or stored_keys == {CAUSE_FIELD}:
+        return None
+    outcome = _get_outcome_type_adapter().validate_python(row.outcome)
+    return outcome if CAUSE_FIELD in stored_keys else add_steps_and_jobs(outcome, row)
 
 
 @cache

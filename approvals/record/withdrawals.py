@@ -24,9 +24,13 @@ from interlock.approvals.gate.holds import (
 )
 from interlock.approvals.gate.states import OPEN_STATES, TransitionNotAllowed
 from interlock.approvals.gate.store import LEAVE_EVENT, WITHDRAW_EVENT, ChangeRow, ChangeStore
+from interlock.approvals.record.earlier_rows import parse_replacing_id
+from interlock.approvals.record.outcome import CAUSE_FIELD, Cause
 from interlock.core.clock import format_stored_time
 from interlock.core.store.tables import change, change_event
 
+REPLACE_EVENT = "replace"
+"""Follows the withdrawal of a corrected request. Its note is only the id of the new one, and no history shows it."""
 _NOTE_BY_HOLD_EVENT = {
     HOLD_EVENT: "a requester's message was not read",
     READ_EVENT: "a requester's later message was read",
@@ -40,17 +44,31 @@ _SELECT_OPEN_WITHDRAWALS = (
 
 
 def record_withdrawal(
-    change_store: ChangeStore, change_id: str, *, actor: str, note: str, stops_run: bool = False
+    change_store: ChangeStore,
+    change_id: str,
+    *,
+    actor: str,
+    note: str,
+    stops_run: bool = False,
+    replaced_by: str = "",
 ) -> None:
     """Keep an open change from running. With `stops_run`, also keep a started one from its next write.
 
     Raises TransitionNotAllowed if it is too late for that.
     """
-    with _record_event(change_store, change_id, WITHDRAW_EVENT, actor=actor, note=note) as row:
+    with _record_event(
+        change_store, change_id, WITHDRAW_EVENT, actor=actor, note=note, replaced_by=replaced_by
+    ) as row:
         may_write_more = row.plan is not None or row.intent is None
         can_stop_run = stops_run and may_write_more and row.state in ("CLAIMED", "OUTCOME_UNKNOWN")
         if row.state not in OPEN_STATES and not can_stop_run:
             raise TransitionNotAllowed(row.state, "revoke")
+
+
+def find_replacing_id(change_store: ChangeStore, change_id: str) -> str:
+    """Return the id of the request that corrects a withdrawn one, or ''."""
+    note_by_event = {entry.event: entry.note for entry in change_store.read_history(change_id)}
+    return note_by_event.get(REPLACE_EVENT) or parse_replacing_id(note_by_event.get(WITHDRAW_EVENT, ""))
 
 
 def record_leaving(change_store: ChangeStore, change_id: str, *, actor: str, note: str) -> None:
@@ -105,7 +123,7 @@ def settle_holds(change_store: ChangeStore, delivery_id: int, *, actor: str, is_
 
 @contextmanager
 def _record_event(
-    change_store: ChangeStore, change_id: str, event: str, *, actor: str, note: str
+    change_store: ChangeStore, change_id: str, event: str, *, actor: str, note: str, replaced_by: str = ""
 ) -> Iterator[Row[*tuple[Any, ...]]]:
     """Yield the change's row after the audit record is written. An error in the block records nothing."""
     timestamp = format_stored_time(change_store.clock.now())
@@ -114,11 +132,10 @@ def _record_event(
         record = change_store.audit.append_in(connection, f"change.{event}", audit_fields)
         row = connection.execute(select(change).where(change.c.id == change_id)).one()
         yield row
-        connection.execute(
-            insert(change_event).values(
-                change=change_id, at=timestamp, event=event, state=row.state, principal=actor, note=note
-            )
-        )
+        columns = {"change": change_id, "at": timestamp, "state": row.state, "principal": actor}
+        connection.execute(insert(change_event).values(**columns, event=event, note=note))
+        if replaced_by:
+            connection.execute(insert(change_event).values(**columns, event=REPLACE_EVENT, note=replaced_by))
     change_store.audit.written(record)
 
 
@@ -133,6 +150,7 @@ def revoke_withdrawn_changes(change_store: ChangeStore) -> int:
             suppress(TransitionNotAllowed, ValueError),
             change_store.open_transaction(change_id) as transaction,
         ):
-            transaction.apply_transition("revoke", actor="interlock", note=note)
+            cause: Cause = "replaced" if transaction.has_event(REPLACE_EVENT) else "other"
+            transaction.apply_transition("revoke", actor="interlock", note=note, outcome={CAUSE_FIELD: cause})
             revoked_count += 1
     return revoked_count

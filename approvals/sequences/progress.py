@@ -2,12 +2,13 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Literal
 
 from pydantic import JsonValue
 
+from interlock.approvals.clusters.job_endings import EndedJob
 from interlock.approvals.clusters.ownership import RESUME_ACTION
 from interlock.approvals.contract.model import BINDING_ARG, Preconditions, UndoRequest, WriteIntent
 from interlock.approvals.sequences.arguments import SEQUENCE_ACTION, SequenceStep
@@ -34,10 +35,24 @@ class StepProgress:
     stage: Stage = "not started"
     intent: WriteIntent | None = None
     evidence: str = ""
+    job: EndedJob | None = None
 
     @property
     def is_applied(self) -> bool:
         return self.stage in ("made", "done", "failed")
+
+
+@dataclass(frozen=True)
+class StepResult:
+    """What became of one step, as people see it. `evidence` is redacted."""
+
+    number: int
+    action: str
+    stage: Stage
+    evidence: str = ""
+
+    def format_evidence_lines(self) -> list[str]:
+        return [f"({self.number}) {line}" for line in self.evidence.splitlines()]
 
 
 def plan_progress(previews: Sequence[StepPreview]) -> list[StepProgress]:
@@ -62,11 +77,19 @@ def plan_progress(previews: Sequence[StepPreview]) -> list[StepProgress]:
     return records
 
 
-def format_progress(steps: Sequence[SequenceStep], records: Sequence[StepProgress]) -> str:
+def list_step_results(actions: Iterable[str], records: Sequence[StepProgress]) -> tuple[StepResult, ...]:
+    """`actions` has the name of each step's action."""
+    pairs = enumerate(zip(actions, records, strict=True), start=1)
+    return tuple(
+        StepResult(number, action, record.stage, record.evidence) for number, (action, record) in pairs
+    )
+
+
+def format_progress(steps: Sequence[SequenceStep], results: Sequence[StepResult]) -> str:
     """Return one line for each step, and then their evidence, so that a short display loses no step."""
-    pairs = list(zip(steps, records, strict=True))
-    lines = [f"{step}: {_DESCRIPTION_BY_STAGE[record.stage]}" for step, record in pairs]
-    lines += [f"({step.number}) {line}" for step, record in pairs for line in record.evidence.splitlines()]
+    pairs = zip(steps, results, strict=True)
+    lines = [f"{step}: {_DESCRIPTION_BY_STAGE[result.stage]}" for step, result in pairs]
+    lines += [line for result in results for line in result.format_evidence_lines()]
     return "\n".join(lines)
 
 

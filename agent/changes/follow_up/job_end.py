@@ -5,14 +5,14 @@ The texts name only the Job, its result and Kubernetes' reason, because everybod
 
 from __future__ import annotations
 
-import re
 from contextlib import suppress
+from dataclasses import dataclass
 from datetime import datetime
 
 from pydantic import JsonValue
 
 from interlock.agent.investigation.calls import ToolCaller
-from interlock.approvals.clusters.job_endings import JobEnding, find_job_ending, judge_job_events
+from interlock.approvals.clusters.job_endings import EndedJob, JobEnding, find_job_ending, judge_job_events
 from interlock.approvals.contract.writes import Create
 from interlock.approvals.record.changes import Change
 from interlock.approvals.record.follow_ups import Progress, RequestOutcome, Stage
@@ -30,6 +30,13 @@ _STAGE_BY_OUTCOME: dict[RequestOutcome, Stage] = {
     "succeeded": "applied",
 }
 """Worst first."""
+
+
+@dataclass(frozen=True)
+class _JobReading:
+    outcome: RequestOutcome
+    sentence: str
+    job: EndedJob | None = None
 
 
 def list_started_jobs(change: Change) -> list[ObjectRef]:
@@ -51,13 +58,24 @@ def poll_job_ends(change: Change, progress: Progress, call_tool: ToolCaller, now
     if not progress.request_outcome:
         progress = progress.copy_with_milestone("applied", now, f"Started {', '.join(map(str, jobs))}.")
     readings = [_read_job(job, call_tool, change) for job in jobs]
-    outcomes = {outcome for outcome, _ in readings}
-    text = " ".join(sentence for _, sentence in readings)
+    outcomes = {reading.outcome for reading in readings}
+    text = " ".join(reading.sentence for reading in readings)
     if "awaited" in outcomes:
         return progress.model_copy(update={"request_outcome": "awaited", "waiting": text})
     outcome = next(outcome for outcome in _STAGE_BY_OUTCOME if outcome in outcomes)
     progress = progress.copy_with_milestone(_STAGE_BY_OUTCOME[outcome], now, text)
-    return progress.model_copy(update={"request_outcome": outcome})
+    ended_jobs = tuple(reading.job for reading in readings if reading.job)
+    return progress.model_copy(update={"request_outcome": outcome, "ended_jobs": ended_jobs})
+
+
+def list_final_jobs(change: Change) -> tuple[EndedJob, ...]:
+    """Return the ended Jobs of a change. The follow-up has the last word on a Job that the executor did not see fail."""
+    if change.follow_up and change.follow_up.ended_jobs:
+        return change.follow_up.ended_jobs
+    if change.outcome is None or change.cause != "job_ended":
+        return ()
+    is_followed = change.state != "FAILED" and bool(list_started_jobs(change))
+    return () if is_followed else change.outcome.jobs
 
 
 def read_deleted_job_outcome(call_tool: ToolCaller, job_args: dict[str, JsonValue], since: datetime) -> str:
@@ -77,15 +95,12 @@ def read_deleted_job_outcome(call_tool: ToolCaller, job_args: dict[str, JsonValu
     return version.get_text("outcome") or "unknown"
 
 
-def list_failed_jobs(change: Change, progress: Progress) -> list[ObjectRef]:
-    text = progress.milestones[-1].text if progress.milestones else ""
-    failure = JobEnding("failed")
-    return [
-        job for job in list_started_jobs(change) if failure.format_sentence(job.namespace, job.name) in text
-    ]
+def list_failed_jobs(progress: Progress) -> list[ObjectRef]:
+    failed_jobs = [job for job in progress.ended_jobs if job.ending.outcome == "failed"]
+    return [ObjectRef("Job", job.namespace, job.name) for job in failed_jobs]
 
 
-def _read_job(job: ObjectRef, call_tool: ToolCaller, change: Change) -> tuple[RequestOutcome, str]:
+def _read_job(job: ObjectRef, call_tool: ToolCaller, change: Change) -> _JobReading:
     job_args: dict[str, JsonValue] = {"kind": "job", "namespace": job.namespace, "name": job.name}
     ending = _recall_executor_ending(job, change)
     try:
@@ -98,22 +113,22 @@ def _read_job(job: ObjectRef, call_tool: ToolCaller, change: Change) -> tuple[Re
     except StoreFailed:
         raise
     except PolicyDenied, Forbidden:
-        return "unknown", f"I cannot tell how {job} ends: I may not read it for its requester."
+        return _JobReading("unknown", f"I cannot tell how {job} ends: I may not read it for its requester.")
     except InterlockError:
-        return "awaited", f"{job} could not be read. I keep trying."
+        return _JobReading("awaited", f"{job} could not be read. I keep trying.")
     if ending is None:
-        return "awaited", f"{job} has not ended yet."
-    return ending.outcome, f"{ending.format_sentence(job.namespace, job.name)}."
+        return _JobReading("awaited", f"{job} has not ended yet.")
+    ended_job = EndedJob(job.namespace, job.name, ending)
+    return _JobReading(ending.outcome, f"{ended_job.format_sentence()}.", ended_job)
 
 
 def _recall_executor_ending(job: ObjectRef, change: Change) -> JobEnding | None:
     """Return the end that the executor saw, because the Job may be deleted by now."""
-    evidence = change.outcome.evidence if change.outcome else ""
-    if JobEnding("succeeded").format_sentence(job.namespace, job.name) in evidence:
-        return JobEnding("succeeded")
-    failure = re.escape(JobEnding("failed").format_sentence(job.namespace, job.name))
-    match = re.search(rf"{failure}(?:: (\w+))?", evidence)
-    return JobEnding("failed", match[1] or "") if match else None
+    for ended_job in change.outcome.jobs if change.outcome else ():
+        is_same_job = (ended_job.namespace, ended_job.name) == (job.namespace, job.name)
+        if is_same_job and ended_job.ending.outcome != "unknown":
+            return ended_job.ending
+    return None
 
 
 def _read_deleted_job(

@@ -30,7 +30,7 @@ def store_job_log(
 ) -> None:
     """Store nothing if no Job failed, or its log is empty or cannot be read."""
     key = build_turn_key(change.id, JOB_LOG)
-    jobs = list_failed_jobs(change, progress)
+    jobs = list_failed_jobs(progress)
     if not jobs or not change.conversation or runtime.conversations.find_turn_by_delivery_key(key):
         return
     evidence: list[Evidence] = []

@@ -36,7 +36,7 @@ from interlock.agent.changes.offers.corrections import (
 from interlock.agent.incidents.record import OFFER_MAX_AGE, IncidentRecord, load_incident_record
 from interlock.agent.intake.model import read_stored_question
 from interlock.approvals.gate.states import OPEN_STATES, TransitionNotAllowed
-from interlock.approvals.record.changes import REPLACEMENT_NOTE_PREFIX, generate_change_id
+from interlock.approvals.record.changes import generate_change_id
 from interlock.approvals.record.follow_ups import FollowUp, FollowUpStore, SymptomToEnd
 from interlock.approvals.record.request_phrases import (
     PULL_REQUEST_DRAFT,
@@ -227,20 +227,31 @@ def _submit_request(
         start_change_follow_up(runtime.store, change.id, symptom)
     corrected_changes = [earlier for earlier in record.changes if is_correction(change, earlier)]
     corrected_changes += old_drafts
-    note = REPLACEMENT_NOTE_PREFIX + change.id if change.is_open else "its requester wants another value"
+    replacing_id = change.id if change.is_open else ""
+    note = f"replaced by {replacing_id}" if replacing_id else "its requester wants another value"
     for earlier in corrected_changes:
-        withdraw_own_request(runtime, record.reader, earlier, record.conversation, note=note)
+        withdraw_own_request(
+            runtime, record.reader, earlier, record.conversation, note=note, replaced_by=replacing_id
+        )
     return change, is_new
 
 
 def withdraw_own_request(
-    runtime: RequestServices, principal: Principal, change: Change, conversation: str, *, note: str
+    runtime: RequestServices,
+    principal: Principal,
+    change: Change,
+    conversation: str,
+    *,
+    note: str,
+    replaced_by: str = "",
 ) -> bool:
     """Return whether the change was withdrawn. One that somebody else began in another conversation stays open."""
     if not _is_own_request(runtime, principal, change, conversation):
         return False
     try:
-        require_change_client(runtime).withdraw_change(principal, change.id, note=note, stops_run=True)
+        require_change_client(runtime).withdraw_change(
+            principal, change.id, note=note, stops_run=True, replaced_by=replaced_by
+        )
     except PolicyDenied, TransitionNotAllowed:
         return False
     return True

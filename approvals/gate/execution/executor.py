@@ -61,7 +61,7 @@ from interlock.approvals.gate.states import Event, State, TransitionNotAllowed
 from interlock.approvals.gate.store import ChangeRow, ChangeStore, parse_write_intent
 from interlock.approvals.pull_requests.action import PullRequestAction
 from interlock.approvals.pull_requests.forges.write_endpoint import ForgeEndpoint
-from interlock.approvals.record.changes import NOT_WORKING_NOTE
+from interlock.approvals.record.outcome import Cause
 from interlock.approvals.sequences.arguments import SEQUENCE_ACTION
 from interlock.core.connections.endpoint import Endpoint
 from interlock.core.errors import InterlockError, PolicyDenied, StoreFailed
@@ -422,13 +422,14 @@ class Executor:
         if status.state == "unknown":
             return self._recorder.record_outcome_unknown(id, self._recorder.prepare_evidence(status.evidence))
         succeeded = status.state == "verified"
-        failure_note = NOT_WORKING_NOTE if status.not_working else "made, but its effect is not there"
-        note = "applied and read back" if succeeded else failure_note
+        cause, note = _explain_effect(status)
         execution_result = ExecutionResult(
             changed=status.has_changed,
             verified=succeeded,
             evidence=Untrusted(self._recorder.prepare_evidence(status.evidence)),
-            note=status.note or note,
+            note=note,
+            cause=cause,
+            jobs=(status.job,) if status.job else (),
             intent=replace(intent, inverse=status.inverse or intent.inverse),
             pull_request=status.pull_request,
         )
@@ -544,3 +545,16 @@ class Executor:
         if execution_result.changed is None:
             return self._recorder.record_outcome_still_unknown(row.id, note)
         return self._recorder.resolve_unknown_outcome_as_failed(row.id, execution_result)
+
+
+def _explain_effect(status: EffectStatus) -> tuple[Cause, str]:
+    """Return why a change of one action ended, and its note."""
+    if status.job:
+        return "job_ended", status.job.format_sentence()
+    if status.note:
+        return "other", status.note
+    if status.state == "verified":
+        return "applied", "applied and read back"
+    if status.not_working:
+        return "not_working", "made and not working"
+    return "other", "made, but its effect is not there"

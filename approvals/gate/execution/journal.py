@@ -27,6 +27,7 @@ from interlock.approvals.gate.store import (
     ChangeTransaction,
     serialize_write_intent,
 )
+from interlock.approvals.record.sent_writes import SENT_STATE, SentWrite, forget_sent_write, store_sent_write
 from interlock.approvals.sequences.progress import StepProgress
 from interlock.core.clock import format_stored_time
 from interlock.core.errors import PolicyDenied
@@ -47,7 +48,9 @@ It allows for the client's deadline (20 s) and the server's (60 s by default).
 _STEP_STATE_ADAPTER: TypeAdapter[StepState | None] = defer_type_adapter(StepState | None)
 _PROGRESS_ADAPTER: TypeAdapter[list[StepProgress]] = defer_type_adapter(list[StepProgress])
 _STEPS_ADAPTER: TypeAdapter[tuple[ActionStep, ...]] = defer_type_adapter(tuple[ActionStep, ...])
-_SELECT_STEPS = select(change_step).where(change_step.c.change == bindparam("change_id"))
+_SELECT_STEPS = select(change_step).where(
+    change_step.c.change == bindparam("change_id"), change_step.c.state != SENT_STATE
+)
 _UPDATE_STEP = update(change_step).where(
     change_step.c.change == bindparam("change_id"), change_step.c.key == bindparam("step_key")
 )
@@ -80,6 +83,9 @@ class SqlStepJournal:
 
         def store_intent(transaction: ChangeTransaction) -> None:
             transaction.update_columns(intent=serialize_write_intent(intent))
+            store_sent_write(
+                transaction.connection, self._change_id, SentWrite(self._change_store.clock.now())
+            )
             transaction.append_audit_record(
                 "change.intend", {"change": self._change_id, "digest": intent.digest, "verb": intent.verb}
             )
@@ -143,6 +149,11 @@ class SqlStepJournal:
             transaction.update_columns(
                 intent=serialize_write_intent(intent), plan={"progress": document, SEAL_FIELD: seal}
             )
+            if is_sending:
+                write = SentWrite(self._change_store.clock.now(), str(step_number))
+                store_sent_write(transaction.connection, self._change_id, write)
+            elif stage == "not made":
+                forget_sent_write(transaction.connection, self._change_id, str(step_number))
             transaction.append_audit_record(
                 "change.intend" if is_sending else "change.step",
                 {"change": self._change_id, "digest": intent.digest, "step": step_number, "state": stage},
@@ -158,13 +169,15 @@ class SqlStepJournal:
     def record_step_state(self, key: str, state: StepState, note: str) -> None:
 
         def upsert_step_state(transaction: ChangeTransaction) -> None:
-            values = {"state": state, "note": note, "at": format_stored_time(self._change_store.clock.now())}
+            values = {"state": state, "note": note}
             update_result = transaction.connection.execute(
                 _UPDATE_STEP, {**values, "change_id": self._change_id, "step_key": key}
             )
             if update_result.rowcount == 0:
+                # The row keeps the time at which the step started, because that is when its write is sent.
+                at = format_stored_time(self._change_store.clock.now())
                 transaction.connection.execute(
-                    _INSERT_STEP, {**values, "change": self._change_id, "key": key}
+                    _INSERT_STEP, {**values, "change": self._change_id, "key": key, "at": at}
                 )
             transaction.append_audit_record(
                 "change.step", {"change": self._change_id, "step": key, "state": state, "note": note}

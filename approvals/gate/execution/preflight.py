@@ -15,6 +15,7 @@ from pydantic import JsonValue
 
 from interlock.approvals.client.cap_delay import find_cap_delay
 from interlock.approvals.clusters.access_review import list_required_permissions
+from interlock.approvals.clusters.job_endings import EndedJob
 from interlock.approvals.contract.action import Action
 from interlock.approvals.contract.errors import ApiStatusError, Conflict, NotSent, Stale
 from interlock.approvals.contract.model import (
@@ -66,8 +67,10 @@ from interlock.approvals.gate.targets import (
 )
 from interlock.approvals.pull_requests.action import PullRequestAction
 from interlock.approvals.pull_requests.repositories import PullRequest
+from interlock.approvals.record.outcome import CAUSE_FIELD, Cause
 from interlock.approvals.registry import find_action
 from interlock.approvals.sequences.arguments import SEQUENCE_ACTION
+from interlock.approvals.sequences.progress import StepResult
 from interlock.core.errors import (
     BadInput,
     Forbidden,
@@ -481,6 +484,9 @@ class ExecutionResult:
     note: str
     intent: WriteIntent | None = None
     pull_request: PullRequest | None = None
+    cause: Cause = "other"
+    steps: tuple[StepResult, ...] = ()
+    jobs: tuple[EndedJob, ...] = ()
 
     def to_outcome_json(self, evidence: str) -> dict[str, JsonValue]:
         """Return the result in the form in which it is stored. `evidence` must already be redacted."""
@@ -489,6 +495,9 @@ class ExecutionResult:
             "changed": self.changed,
             "verified": self.verified,
             "evidence": evidence,
+            CAUSE_FIELD: self.cause,
+            **({"steps": [asdict(step) for step in self.steps]} if self.steps else {}),
+            **({"jobs": [asdict(job) for job in self.jobs]} if self.jobs else {}),
             "inverse": {
                 "action": undo_request.action,
                 "args": dict(undo_request.args),

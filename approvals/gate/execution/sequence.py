@@ -51,6 +51,7 @@ from interlock.approvals.sequences.progress import (
     StepProgress,
     build_sequence_undo,
     format_progress,
+    list_step_results,
     plan_progress,
 )
 from interlock.core.clusters.objects import KubeObject
@@ -99,7 +100,7 @@ class SequenceRun:
             if not self._finish_step(step, verify_effect, prepare_evidence):
                 return self._build_stopped_result(step)
             self._skip_replaced_pods(pod_steps)
-        return self.build_result("every step was applied and read back")
+        return self._build_finished_result()
 
     def build_result(self, note: str) -> ExecutionResult:
         """Say what each step did. Raises InterlockError if the outcome of a sent write cannot be read."""
@@ -109,7 +110,8 @@ class SequenceRun:
             if self._records[index].stage == "sending":
                 self._records[index] = self._settle_lost_write(step)
         intent = self._build_intent()
-        report = format_progress(self._steps, self._records)
+        results = list_step_results([step.action.name for step in self._steps], self._records)
+        report = format_progress(self._steps, results)
         if intent.inverse.action and intent.inverse.reason:
             report += f"\n{intent.inverse.reason}"
         return ExecutionResult(
@@ -118,6 +120,8 @@ class SequenceRun:
             evidence=Untrusted(report),
             note=note,
             intent=intent,
+            steps=results,
+            jobs=tuple(record.job for record in self._records if record.job),
         )
 
     def list_unwritten_targets(self) -> list[Target]:
@@ -148,7 +152,10 @@ class SequenceRun:
                 self._verify_step(step, verify_effect, prepare_evidence)
         if failed_steps := [step for step in self._steps if self._get_record(step).stage == "failed"]:
             return self.build_result(self._get_record(failed_steps[0]).evidence.partition("\n")[0])
-        return self.build_result("every step was applied and read back")
+        return self._build_finished_result()
+
+    def _build_finished_result(self) -> ExecutionResult:
+        return replace(self.build_result("every step was applied and read back"), cause="applied")
 
     def _build_stopped_result(self, step: SequenceStep) -> ExecutionResult:
         return self.build_result(f"stopped at step {step.number} of {len(self._steps)}")
@@ -333,6 +340,7 @@ class SequenceRun:
             stage="done" if status.state == "verified" else "failed",
             intent=replace(record.intent, inverse=status.inverse or record.intent.inverse),
             evidence=prepare_evidence(status.evidence),
+            job=status.job,
         )
         self._store_record(step, verified_record)
 

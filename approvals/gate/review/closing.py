@@ -6,6 +6,8 @@ from collections.abc import Callable
 from contextlib import suppress
 from typing import Any
 
+from pydantic import JsonValue
+
 from interlock.approvals.contract.action import Action
 from interlock.approvals.gate.proposal import (
     Proposal,
@@ -19,7 +21,7 @@ from interlock.approvals.gate.rules.checks import (
 from interlock.approvals.gate.rules.effective_policy import EffectivePolicy, PolicyLoader
 from interlock.approvals.gate.states import OPEN_STATES, Event, TransitionNotAllowed
 from interlock.approvals.gate.store import ChangeRow, ChangeStore
-from interlock.approvals.record.changes import REPLACEMENT_NOTE_PREFIX
+from interlock.approvals.record.outcome import CAUSE_FIELD, Cause
 from interlock.approvals.record.withdrawals import revoke_withdrawn_changes
 from interlock.approvals.registry import find_action
 from interlock.core.errors import (
@@ -59,15 +61,17 @@ def revoke_open_changes_if_halted(change_store: ChangeStore) -> int:
     Return the number of revoked changes.
     """
     halt_reason = change_store.read_halt_reason()
-    return revoke_open_changes(change_store, f"halted: {halt_reason}") if halt_reason else 0
+    return revoke_open_changes(change_store, f"halted: {halt_reason}", cause="halted") if halt_reason else 0
 
 
-def revoke_open_changes(change_store: ChangeStore, note: str) -> int:
+def revoke_open_changes(change_store: ChangeStore, note: str, *, cause: Cause = "other") -> int:
     """Revoke every open change, and return their number."""
     revoked_count = 0
     # Repeat until none is left. A change whose state changed while the pages were read may have been
     # skipped.
-    while revoked_in_pass := _close_matching_changes(change_store, "revoke", note, lambda row: True):
+    while revoked_in_pass := _close_matching_changes(
+        change_store, "revoke", note, lambda row: True, outcome={CAUSE_FIELD: cause}
+    ):
         revoked_count += revoked_in_pass
     return revoked_count
 
@@ -85,12 +89,20 @@ def revoke_replaced_proposals(change_store: ChangeStore, proposal: Proposal) -> 
                 change_store.open_transaction(row.id) as transaction,
             ):
                 transaction.apply_transition(
-                    "revoke", actor=SYSTEM_ACTOR, note=REPLACEMENT_NOTE_PREFIX + proposal.id
+                    "revoke",
+                    actor=SYSTEM_ACTOR,
+                    note=f"replaced by {proposal.id}",
+                    outcome={CAUSE_FIELD: "replaced"},
                 )
 
 
 def _close_matching_changes(
-    change_store: ChangeStore, event: Event, note: str, should_close: Callable[[ChangeRow], bool]
+    change_store: ChangeStore,
+    event: Event,
+    note: str,
+    should_close: Callable[[ChangeRow], bool],
+    *,
+    outcome: JsonValue = None,
 ) -> int:
     closed_count = 0
     for row in change_store.list_changes_in_states(OPEN_STATES, limit=None):
@@ -99,7 +111,7 @@ def _close_matching_changes(
         with change_store.open_transaction(row.id) as transaction:
             # Check again under the row's lock, because the change may have been updated meanwhile.
             if transaction.row.state == row.state and should_close(transaction.row):
-                transaction.apply_transition(event, actor=SYSTEM_ACTOR, note=note)
+                transaction.apply_transition(event, actor=SYSTEM_ACTOR, note=note, outcome=outcome)
                 closed_count += 1
     return closed_count
 

@@ -13,7 +13,12 @@ from pydantic import Field, JsonValue
 
 from interlock.approvals.clusters.blast_radius import BlastRadius
 from interlock.approvals.clusters.helm_releases import list_rollback_workloads
-from interlock.approvals.clusters.job_endings import JobEnding, find_job_ending, read_deleted_job_ending
+from interlock.approvals.clusters.job_endings import (
+    EndedJob,
+    JobEnding,
+    find_job_ending,
+    read_deleted_job_ending,
+)
 from interlock.approvals.clusters.workloads import WORKLOAD_RESOURCES, list_pods_controlled_by_workload
 from interlock.approvals.contract.action import Action
 from interlock.approvals.contract.context import EMPTY_OBJECT, ActionContext, ObservedState
@@ -247,12 +252,11 @@ class RunTask(Action[RunTaskArgs]):
         if job is None:
             name = Create(_JOBS, args.namespace, args.task, {}).format_object_name(intent.digest)
             ending = read_deleted_job_ending(context.cluster, args.namespace, name)
-            sentence = ending.format_sentence(args.namespace, name)
+            ended_job = EndedJob(args.namespace, name, ending)
+            evidence = Untrusted(ended_job.format_sentence())
             if ending.outcome == "succeeded":
-                return EffectStatus("verified", Untrusted(sentence), note=sentence)
-            return EffectStatus(
-                "failed", Untrusted(sentence), note=sentence
-            )  # No later step may build on it.
+                return EffectStatus("verified", evidence, job=ended_job)
+            return EffectStatus("failed", evidence, job=ended_job)  # No later step may build on it.
         if not job.has_condition("Complete") and not job.has_condition("Failed"):
             return build_effect_status(
                 "not yet", f"{job} has not ended", progress=_measure_progress(job, context)
@@ -260,15 +264,15 @@ class RunTask(Action[RunTaskArgs]):
         output = read_task_output(context.cluster, job)
         if args.seen_target:
             return _judge_request_job(job, output.text, context)
-        sentence = (find_job_ending(job) or JobEnding("unknown")).format_sentence(args.namespace, job.name)
+        ended_job = EndedJob(args.namespace, job.name, find_job_ending(job) or JobEnding("unknown"))
         if job.has_condition("Failed"):
-            return EffectStatus("failed", output.text, note=sentence)
+            return EffectStatus("failed", output.text, job=ended_job)
         undo_request = None
         if output.undo_parameters:
             undo_args = args.model_dump(mode="json", exclude={"seen_at"})
             undo_args["parameters"] |= output.undo_parameters
             undo_request = UndoRequest(self.name, undo_args)
-        return EffectStatus("verified", output.text, note=sentence, inverse=undo_request)
+        return EffectStatus("verified", output.text, job=ended_job, inverse=undo_request)
 
     @override
     def build_undo_request(self, args: RunTaskArgs, before: ObservedState, digest: Digest) -> UndoRequest:

@@ -11,6 +11,7 @@ from typing import Any
 
 import pytest
 
+from interlock.approvals.clusters.job_endings import EndedJob, JobEnding
 from interlock.approvals.gate.decisions import SignedDecision, Signer, parse_unverified_decision
 from interlock.approvals.gate.endings import Ending
 from interlock.approvals.gate.proposal import (
@@ -23,10 +24,7 @@ from interlock.approvals.pull_requests.repositories import PullRequest
 from interlock.approvals.record.cap_delay import CapDelay
 from interlock.approvals.record.card import Card
 from interlock.approvals.record.changes import (
-    GONE_PHRASE,
     HIDDEN_REASON_NOTICE,
-    NOT_WORKING_NOTE,
-    REPLACEMENT_NOTE_PREFIX,
     Change,
     generate_change_id,
 )
@@ -336,11 +334,6 @@ def build_follow_up(stage: Stage) -> FollowUp:
     return FollowUp(milestones=(Milestone(stage=stage, at=NOW, text="checked"),))
 
 
-def test_the_stored_note_of_a_change_whose_pods_do_not_run_keeps_its_text() -> None:
-    """Rows of earlier releases are recognised by this text."""
-    assert NOT_WORKING_NOTE == "made and not working"
-
-
 def test_the_json_of_an_outcome_holds_its_pull_request() -> None:
     pull_request = PullRequest(
         forge="github",
@@ -548,10 +541,6 @@ def test_a_task_that_changed_nothing_still_shows_its_output(output, last_line):
     assert change_of(state="FAILED", action="run-task", outcome=outcome).render_text("").endswith(last_line)
 
 
-def test_the_stored_note_of_a_replaced_request_keeps_its_text():
-    assert REPLACEMENT_NOTE_PREFIX == "replaced by "
-
-
 def test_a_hidden_reason_is_marked_as_hidden():
     document = change_of(reason=HIDDEN_REASON_NOTICE, is_reason_hidden=True).to_json()
     assert document["reason_hidden"] is True
@@ -645,8 +634,11 @@ def test_a_change_shows_its_end():
 
 
 def test_a_job_is_lost_only_if_its_change_failed_for_that():
-    assert change_of(state="FAILED", note=f"the Job {GONE_PHRASE}").has_lost_job
-    assert not change_of(state="FAILED").has_lost_job and not change_of(note=GONE_PHRASE).has_lost_job
+    outcome = Outcome(True, False, "", jobs=(EndedJob("shop", "a", JobEnding("unknown")),))
+    assert change_of(state="FAILED", cause="job_ended", outcome=outcome).has_lost_job
+    assert not change_of(state="FAILED", outcome=outcome).has_lost_job
+    assert not change_of(state="FAILED", cause="job_ended").has_lost_job
+    assert not change_of(cause="job_ended", outcome=outcome).has_lost_job
 
 
 def test_a_viewer_must_read_the_namespaces_of_what_a_change_ends():

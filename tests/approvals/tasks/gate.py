@@ -60,7 +60,7 @@ class ControlledCluster(Board):
 
     def run_controllers(self, key):
         kind, namespace, name = key
-        if kind == "jobs.batch":
+        if kind == "jobs.batch" and key in self.objects:
             self.objects[key]["status"] = {"conditions": [{"type": self.job_condition, "status": "True"}]}
             owner = {"kind": "Job", "name": name, "controller": True}
             self.put(
