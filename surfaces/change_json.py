@@ -21,5 +21,8 @@ def build_change_document(change: Change, link: str) -> dict[str, JsonValue]:
     It includes the link to the approval page and, as plain text, the card that approvers read ('' if the
     change has none).
     """
+    from interlock.approvals.record.view import build_change_view
+
+    view = build_change_view(change).to_json()
     card_text = change.card.render_text() if change.card else ""
-    return {**change.to_json(), "text": card_text, "link": link}
+    return {**change.to_json(), "view": view, "text": card_text, "link": link}

@@ -11,10 +11,12 @@ from dataclasses import dataclass
 from itertools import count, groupby
 from typing import TYPE_CHECKING
 
+from interlock.approvals.clusters.actions.end_change import END_ACTION, KEEP_ACTION
 from interlock.approvals.clusters.edits.arguments import get_kind_name
 from interlock.approvals.record.card import Card
 from interlock.approvals.record.card_findings import format_finding, merge_equal_findings
 from interlock.approvals.record.changes import HIDDEN_REASON_NOTICE, Change
+from interlock.approvals.record.titles import describe_place, format_title, quote_earlier_request
 from interlock.approvals.sequences.request_steps import list_request_steps
 from interlock.approvals.tasks.rollback_phrase import describe_release_rollback
 from interlock.core.assessment.model import ChangeFinding
@@ -64,8 +66,6 @@ _PHRASE_BY_ACTION: Mapping[str, str] = {
     "evict-pod": "evict the pod{s} {}",
     "gitops-pause": "pause the sync of {}",
     "gitops-resume": "resume the sync of {}",
-    "end-change": "end {}",
-    "keep-change": "keep {}",
     "flux-reconcile": "reconcile {}",
     "hpa-limits": "set the replica limits of {}",
     "label": "label {}",
@@ -87,13 +87,6 @@ _PHRASE_BY_ACTION: Mapping[str, str] = {
     "silence-expire": "end a silence",
 }
 """Other actions are worded by the title on their card."""
-REQUEST_WORDING = " ".join(
-    [
-        *_PHRASE_BY_ACTION.values(),
-        "that edits files, then several more steps and the Helm release to its previous revision",
-    ]
-)
-"""The words that `describe_requested_action` adds to those of a stored change."""
 
 
 @dataclass(frozen=True)
@@ -227,10 +220,6 @@ def describe_change(change: Change) -> str:
     return _fit_line(f"{phrase}: {details}" if details else phrase, _MAX_SENTENCE_LENGTH)
 
 
-def describe_place(cluster: str, namespace: str) -> str:
-    return f"in namespace {namespace} on {cluster}" if namespace else f"on {cluster}"
-
-
 def _describe_steps_with_values(change: Change) -> str:
     """Name every step. Neighbours that differ only in their object share a verb, and neighbours share a place."""
     differences_by_step: dict[int, list[Difference]] = {}
@@ -349,6 +338,10 @@ def _fit_line(text: str, max_length: int = _MAX_LINE_LENGTH) -> str:
 
 def describe_requested_action(change: Change) -> str:
     """Return a verb phrase, such as `roll back feature-store`."""
+    if change.action == KEEP_ACTION:
+        return format_title(change)
+    if change.action == END_ACTION:
+        return f"end {quote_earlier_request(change.earlier_request)}"
     target = change.card.target if change.card else change.target
     if change.card and (preview := change.card.preview):
         draft_phrase = f"open a pull request that edits {format_count(len(preview.files), 'file')}"
@@ -359,9 +352,9 @@ def describe_requested_action(change: Change) -> str:
         )
     if change.action == "steps":
         return _describe_steps(change) or "run several steps"
-    name = str(change.args.get("name") or change.args.get("change") or "")
+    name = str(change.args.get("name") or "")
     is_named_in_target = any(f"{prefix}{name} in " in target for prefix in "/ ")
-    if not name or not (is_named_in_target or change.action == "end-change"):
+    if not name or not is_named_in_target:
         name = target.removeprefix("tasks ")
     if change.action in _PHRASE_BY_ACTION:
         return _format_phrase(change.action, JsonView(change.args), name)

@@ -1,41 +1,10 @@
-"""The words for what has become of a change. Its page, the list of changes and a postmortem share them."""
+"""Names the people around a change. Its page and a postmortem share these sentences."""
 
 from __future__ import annotations
 
 from interlock.approvals.record.changes import Change
 from interlock.core.identity.display_names import DisplayNames
-from interlock.surfaces.change_summary import describe_requested_action
-
-STEP_BY_OPEN_STATE = {"REQUESTED": 1, "PROPOSED": 2, "APPROVED": 3, "CLAIMED": 3}
-_WAITING_LABELS = {1: "Previewing", 2: "Needs approval", 3: "Applying"}
-_END_LABELS = {
-    "DENIED": "Denied",
-    "EXPIRED": "Expired",
-    "REVOKED": "Cancelled",
-    "STALE": "Outdated",
-    "FAILED": "Failed",
-    "OUTCOME_UNKNOWN": "Outcome unknown",
-}
-STATE_LABELS = (*_WAITING_LABELS.values(), "Applied", "Undone", "Refused", *_END_LABELS.values())
-_DESCRIPTION_BY_STATE = {
-    "REQUESTED": "requested, not previewed yet",
-    "PROPOSED": "waits for a decision",
-    "APPROVED": "approved, and waits to be made",
-    "CLAIMED": "being made now",
-    "OUTCOME_UNKNOWN": "somebody must look at the object",
-    "EXPIRED": "it was not approved and made in time",
-    "STALE": "the object is no longer what was previewed",
-}
-
-
-def get_state_label(change: Change) -> str:
-    if change.undone_by:
-        return "Undone"
-    if change.state == "DENIED" and not change.decisions:
-        return "Refused"
-    if change.state in STEP_BY_OPEN_STATE:
-        return _WAITING_LABELS[STEP_BY_OPEN_STATE[change.state]]
-    return _END_LABELS.get(change.state, "Applied")
+from interlock.core.text.wording import format_count
 
 
 def describe_participants(change: Change, names: DisplayNames) -> list[str]:
@@ -52,26 +21,19 @@ def describe_participants(change: Change, names: DisplayNames) -> list[str]:
     return people
 
 
-def format_undo_title(change: Change, original: Change | None) -> str:
-    """Return the title of a change that takes another back, or ''."""
-    if not change.undoes and change.action != "end-change":
+def describe_missing_signers(change: Change, names: DisplayNames) -> str:
+    """Say who must still sign a change that waits for approval, or return '' if that is not known."""
+    approvers = change.approvers
+    if approvers is None:
         return ""
-    subject = f"“{describe_requested_action(original)}”" if original else "an earlier change"
-    if original and original.undoes:
-        subject = f"the undo of {subject}"
-    return f"{'Undo' if change.undoes else 'Return'} of {subject}"
+    sentences = [f"Somebody of {group} must still approve." for group in approvers.missing_groups]
+    if approvers.known_ids:
+        sentences.append(f"Can still approve: {approvers.format_names(names)}.")
+    return " ".join(sentences)
 
 
-def describe_change_state(change: Change) -> str:
-    """Return what the state's label leaves unsaid, or ''. "Failed" alone would hide that a change is in place."""
-    if change.has_lost_job:
-        return "made, and its result is not known"
-    if change.undone_by:
-        return "made, and then taken back"
-    if change.redone_by:
-        return "taken back, and then made again"
-    return (
-        "made and not working"
-        if change.cause == "not_working"
-        else _DESCRIPTION_BY_STATE.get(change.state, "")
-    )
+def describe_uncounted_approvals(change: Change) -> str:
+    if not (change.approvers and change.approvers.uncounted_count):
+        return ""
+    approvals = format_count(change.approvers.uncounted_count, "approval")
+    return f"Not counted: {approvals} by somebody who has joined the requesters or may no longer approve."

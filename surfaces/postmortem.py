@@ -14,18 +14,14 @@ from interlock.agent.incidents.fix import describe_fix
 from interlock.agent.incidents.incident import Incident, list_fix_change_ids
 from interlock.agent.incidents.postmortem import Postmortem, PostmortemMoment
 from interlock.approvals.record.changes import Change
+from interlock.approvals.record.titles import describe_target, format_title
+from interlock.approvals.record.view import build_change_view
 from interlock.core.clock import format_short_age
 from interlock.core.redaction.markdown_safety import sanitize_markdown
 from interlock.core.text.invisible_chars import escape_invisible_chars
 from interlock.core.text.wording import capitalize_sentence, join_first_names
 from interlock.surfaces.answers import split_sentences
-from interlock.surfaces.change_summary import describe_requested_action
-from interlock.surfaces.change_words import (
-    describe_change_state,
-    describe_participants,
-    format_undo_title,
-    get_state_label,
-)
+from interlock.surfaces.change_words import describe_participants
 from interlock.surfaces.incidents import MAX_LISTED_ALERTS
 
 _MARKUP_PATTERN = re.compile(r"([\\`*\[\]|~]|(?<![A-Za-z0-9])_|_(?![A-Za-z0-9]))")
@@ -163,12 +159,7 @@ def _format_timeline_lines(moments: Iterable[PostmortemMoment], postmortem: Post
 
 
 def _format_change_titles(changes: Sequence[Change]) -> dict[str, str]:
-    changes_by_id = {change.id: change for change in changes}
-    return {
-        change.id: format_undo_title(change, changes_by_id.get(change.undoes))
-        or capitalize_sentence(describe_requested_action(change))
-        for change in changes
-    }
+    return {change.id: capitalize_sentence(format_title(change)) for change in changes}
 
 
 def _describe_incident_fix(incident: Incident, changes: Sequence[Change]) -> str:
@@ -182,10 +173,9 @@ def _describe_incident_fix(incident: Incident, changes: Sequence[Change]) -> str
 def _describe_changes_and_fix(postmortem: Postmortem) -> Iterator[str]:
     names, titles = postmortem.names, _format_change_titles(postmortem.changes)
     for change in postmortem.changes:
-        state = ": ".join(filter(None, (get_state_label(change), describe_change_state(change))))
-        requesters = ", ".join(dict.fromkeys(map(names.format_name, change.requesters)))
+        view = build_change_view(change, names.format_name)
         milestones = change.follow_up.milestones if change.follow_up and not change.was_undone else ()
-        opening = f"{titles[change.id]} · {change.target}. {state}. Requested by {requesters}."
+        opening = f"{titles[change.id]} · {describe_target(change)}. {view.summary} {capitalize_sentence(view.origin)}."
         yield " ".join(
             [opening, *describe_participants(change, names), *(last.text for last in milestones[-1:])]
         )

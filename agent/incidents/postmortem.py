@@ -179,7 +179,12 @@ def _iter_event_timeline_entries(incident: Incident) -> Iterator[PostmortemMomen
 def _iter_change_timeline_entries(changes: Sequence[Change]) -> Iterator[PostmortemMoment]:
     for change in changes:
         build_moment = partial(PostmortemMoment, change_id=change.id)
-        yield build_moment(change.requested_at, "Requested", ", ".join(change.requesters), is_own_time=True)
+        if change.is_scheduled:
+            yield build_moment(change.requested_at, "Started by itself", is_own_time=True)
+        else:
+            yield build_moment(
+                change.requested_at, "Requested", ", ".join(change.requesters), is_own_time=True
+            )
         for decision in change.decisions:
             verdict = "Approved" if decision.verdict == "approve" else "Denied"
             yield build_moment(decision.at, verdict, decision.principal, is_own_time=True)

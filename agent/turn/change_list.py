@@ -10,7 +10,6 @@ from interlock.agent.turn.change_request import ChangeRequester
 from interlock.agent.turn.models import TurnModels
 from interlock.agent.turn.own_records import build_change_record
 from interlock.agent.turn.services import TurnServices
-from interlock.approvals.gate.states import OPEN_STATES
 from interlock.core.evidence.model import QueryLocator
 from interlock.core.identity.display_names import load_display_names
 from interlock.tools.tool import Args, Context, Result, Tool
@@ -21,7 +20,7 @@ _MAX_CHANGES = 20
 class ChangeListArgs(Args):
     """Which changes."""
 
-    only_open: bool = Field(default=False)
+    only_open: bool = Field(default=False, description="Undecided, running, or still to go back.")
 
 
 class ListChanges(Tool[ChangeListArgs]):
@@ -30,7 +29,7 @@ class ListChanges(Tool[ChangeListArgs]):
     name = "list_changes"
     title = "List requested changes"
     description = (
-        "The newest changes requested in any thread: state, requester, approvers and whether each helped."
+        "The newest changes requested in any thread: where each stands, who started and approved it."
     )
     systems = ("changes",)
     args = ChangeListArgs
@@ -49,8 +48,11 @@ class ListChanges(Tool[ChangeListArgs]):
 
     def run(self, args: ChangeListArgs, context: Context) -> Result:
         client = self._requester.change_client
-        states = OPEN_STATES if args.only_open else ()
-        changes = client.list_visible_changes(self._requester.principal, states=states, limit=_MAX_CHANGES)
+        principal = self._requester.principal
+        if args.only_open:
+            changes = client.list_open_changes(principal)[:_MAX_CHANGES]
+        else:
+            changes = client.list_visible_changes(principal, limit=_MAX_CHANGES)
         rows: list[JsonValue] = []
         locators = []
         names = load_display_names(self._runtime.store, self._runtime.people)

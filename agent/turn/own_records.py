@@ -25,7 +25,10 @@ from interlock.agent.turn.models import TurnModels
 from interlock.agent.turn.reads import TurnReads
 from interlock.agent.turn.remarks import Remarks
 from interlock.agent.turn.services import TurnServices
-from interlock.approvals.record.request_phrases import PULL_REQUEST_DRAFT, describe_change_request
+from interlock.approvals.record.change_text import list_relation_lines
+from interlock.approvals.record.request_phrases import PULL_REQUEST_DRAFT
+from interlock.approvals.record.titles import DRAFT_TITLE, format_title
+from interlock.approvals.record.view import build_change_view
 from interlock.core.clock import parse_time
 from interlock.core.errors import InterlockError
 from interlock.core.evidence.provenance import CallRecord
@@ -39,7 +42,7 @@ if TYPE_CHECKING:
 OWN_RECORDS_SUBJECT = "Interlock's own answers and changes"
 OWN_RECORDS_PROMPT = (
     "A change's state and verdict are current, and an "
-    "answer shows only what was true at its time. Name each change with its state; one that awaits approval is open."
+    "answer shows only what was true at its time. Name each change with where it stands; one that awaits approval or its return is open."
 )
 _MAX_RECORDS = 40
 _MAX_RECORD_LENGTH = 2_000
@@ -134,7 +137,13 @@ def _build_answer_record(runtime: TurnServices, answer_turn: Turn) -> _Record:
 
 def build_change_record(change: Change, format_person: Callable[[str], str] = str) -> _Record:
     """Describe the request and its progress. A card or an outcome may quote other sources, so both stay out."""
-    lines = [f"{change.id} is {change.state}: {describe_request(change)}"]
+    view = build_change_view(change, format_person)
+    lines = [f"{change.id} is {change.state}: {describe_request(change)}", view.summary]
+    if change.written_at:
+        lines.append(f"Written at {change.written_at:%Y-%m-%d %H:%M:%S} UTC.")
+    if change.returns:
+        lines.append("It needed no approval: the approvers of the change that it ends had signed it.")
+    lines += list_relation_lines(change)
     if change.state == "PROPOSED":
         lines.append(
             f"It awaits approval until {format_time_of_day(change.expires_at, change.requested_at)}."
@@ -149,7 +158,8 @@ def build_change_record(change: Change, format_person: Callable[[str], str] = st
     if change.follow_up:
         lines += change.follow_up.format_lines(change.requested_at)
     text = "\n".join(shorten_with_ellipsis(line, _MAX_RECORD_LENGTH // 4) for line in lines if line)
-    label = f"change requested by {format_person(change.requesters[0])}, {change.requested_at:%Y-%m-%d %H:%M:%S} UTC"
+    origin = f"return ({view.origin})" if change.returns else f"change {view.origin}"
+    label = f"{origin}, {change.requested_at:%Y-%m-%d %H:%M:%S} UTC"
     return _Record(
         at=change.requested_at,
         quote=Quote("thread", label, text),
@@ -160,5 +170,5 @@ def build_change_record(change: Change, format_person: Callable[[str], str] = st
 
 def describe_request(change: Change) -> str:
     if change.action == PULL_REQUEST_DRAFT:
-        return "open a pull request with a draft"  # its title and files come from a repository
-    return f"{describe_change_request(change.action, change.args)} ({change.target})"
+        return DRAFT_TITLE
+    return f"{format_title(change)} ({change.target})"

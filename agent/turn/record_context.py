@@ -21,6 +21,7 @@ from interlock.agent.turn.remarks import Remarks
 from interlock.agent.turn.services import TurnServices
 from interlock.approvals.record.changes import Change
 from interlock.approvals.record.request_phrases import PULL_REQUEST_DRAFT
+from interlock.approvals.record.view import build_change_view
 from interlock.core.errors import InterlockError
 from interlock.core.evidence.model import QueryLocator
 from interlock.core.identity.display_names import load_display_names
@@ -94,7 +95,9 @@ class ConversationRecord:
         if group_reader := self.inquiry.question.group_reader:
             can_group_read = partial(can_all_read_namespaces, self.runtime, [group_reader])
             allowed_changes = list(filter(can_group_read, allowed_changes))
-        allowed_changes.sort(key=lambda change: not (change.is_open or change.awaits_review))
+        allowed_changes.sort(
+            key=lambda change: not (build_change_view(change).is_open or change.awaits_review)
+        )
         selected_changes = allowed_changes[:_MAX_CHANGES]
         if omitted_count := len(changes) - len(selected_changes):
             self.remarks.unread_notices.append(f"Not read: {omitted_count} of this conversation's changes.")

@@ -26,6 +26,7 @@ from interlock.agent.team.feedback import format_turn_question
 from interlock.agent.team.memory import IncidentMemory
 from interlock.agent.turn.own_records import build_change_record, describe_request
 from interlock.approvals.record.changes import Change
+from interlock.approvals.record.view import build_change_view
 from interlock.core.clock import format_time, parse_time
 from interlock.core.errors import NotServed
 from interlock.core.evidence.gaps import report_gap
@@ -126,11 +127,16 @@ class RecordView:
             f"{format_time(vote.at)} {format_person(vote.principal)}: {vote.verdict}"
             for vote in change.decisions
         )
+        view = build_change_view(change, format_person)
+        requester_ids = () if change.is_scheduled else change.requesters
         cells = {
             **vars(change),
+            "status": view.status,
+            "started_by": change.starter.kind,
+            "origin": build_change_view(change, self._names.format_name).origin,
             "request": describe_request(change),
-            "requesters": ", ".join(change.requesters),
-            "requester_names": self._names.format_names(change.requesters),
+            "requesters": ", ".join(requester_ids),
+            "requester_names": self._names.format_names(requester_ids),
             "decisions": "\n".join(decisions),
             "verdict": change.follow_up.stage if change.follow_up else None,
             "details": record.quote.text,
@@ -250,7 +256,9 @@ RECORD_KINDS = {
         RecordView.iter_changes,
         _declare_texts(
             "id cluster namespace state action request requesters decisions verdict details conversation requester_names"
-        ),
+            " status started_by"
+        )
+        | {"written_at": TIME},
         tools=("list_changes",),
     ),
     "threads": RecordKind(

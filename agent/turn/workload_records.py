@@ -33,6 +33,7 @@ from interlock.agent.turn.record_access import RecordAccess
 from interlock.agent.turn.record_rows import RecordRow, RecordView
 from interlock.approvals.record.changes import Change
 from interlock.approvals.record.request_phrases import list_request_targets
+from interlock.approvals.record.view import build_change_view
 from interlock.core.clock import format_short_age, format_time
 from interlock.core.errors import NotServed
 from interlock.core.identity import Principal
@@ -268,12 +269,12 @@ class _SubjectChanges(_SubjectRecords):
                 break
             if self._subject.includes_change(change):
                 changes.append(change)
-        changes.sort(key=lambda change: not (change.is_open or change.is_running))
+        changes.sort(key=lambda change: not build_change_view(change).is_open)
         return list(access.select_rows(_build_row_with_arguments(view, change) for change in changes))
 
     def format_row(self, row: RecordRow) -> list[str]:
         summary, *details = str(row.cells["details"]).splitlines()
-        origin = f"  cluster {row.cells['cluster']}, requested by {row.cells['requester_names']} at {self.format_start(row)}"
+        origin = f"  cluster {row.cells['cluster']}, {row.cells['origin']} at {self.format_start(row)}"
         return [f"{summary}{row.cells['arguments']}", origin, *(f"  {line}" for line in details)]
 
 

@@ -107,6 +107,7 @@ from interlock.core.authorization import POLICY_ERROR_RULE
 from interlock.core.errors import BadInput, InterlockError, PolicyDenied
 from interlock.core.identity import Principal
 from interlock.core.policy.changes import over_cap, owned_allowed
+from interlock.core.policy.halt import read_halt_origin
 from interlock.core.policy.restricted_text import ReaderCheck, RestrictedText
 from interlock.core.policy.source_access import SourcesByRepository
 from interlock.core.redaction import Redactor
@@ -657,6 +658,10 @@ class ChangeClient(ChangeViewer):
     def read_halt_reason(self) -> str:
         """Return the reason why all changes are halted, or an empty string if they are not."""
         return self._change_store.read_halt_reason()
+
+    def read_halt_origin(self) -> tuple[str, str] | None:
+        """Return who halted all changes and the stored time of that, or None if they are not halted."""
+        return read_halt_origin(self._change_store.store)
 
     def describe_absent_service(self) -> str:
         """In a split installation, say that the approvals service is down. Return '' if it runs."""

@@ -8,10 +8,16 @@ from __future__ import annotations
 
 from sqlalchemy import Text, cast, or_, select
 
+from interlock.approvals.contract.model import Target
 from interlock.approvals.gate.proposal import parse_stored_request
 from interlock.approvals.gate.store import ChangeRow, ChangeStore
+from interlock.approvals.record.card import parse_stored_card
 from interlock.approvals.record.end_links import find_origin, find_row, list_keepers
 from interlock.approvals.record.undo_links import is_undo_of
+from interlock.approvals.registry import find_action
+from interlock.approvals.sequences.request_steps import list_request_steps
+from interlock.core.errors import InterlockError
+from interlock.core.formats.json_view import view_json
 from interlock.core.store.tables import change, execution
 
 _OWED_STATES = ("pending", "returning", "skipped")
@@ -35,6 +41,8 @@ def find_settling_change(change_store: ChangeStore, row: ChangeRow) -> str:
     for later_row in _list_later_successes(change_store, row):
         last_row = [later_row, *list_keepers(change_store, later_row)][-1]
         if last_row.ending:  # It goes back to the value that is stuck.
+            continue
+        if view_json(later_row.outcome).get_child("pull_request").raw:  # It has not written to the cluster.
             continue
         if is_undo_of(change_store, parse_stored_request(later_row.request), row.id):
             return later_row.id
@@ -61,5 +69,18 @@ def _list_later_successes(change_store: ChangeStore, row: ChangeRow) -> list[Cha
     return [later_row for later_row in rows if later_row]
 
 
-def _collect_written_fields(row: ChangeRow) -> set[tuple[str, str]]:
-    return set()
+def _collect_written_fields(row: ChangeRow) -> set[tuple[Target, str]]:
+    """Return each object and path on the card of a direct change. A row that cannot be read has none."""
+    request = parse_stored_request(row.request)
+    steps = list_request_steps(request.action, request.args)
+    fields = set()
+    try:
+        for difference in parse_stored_card(row.card or {}).differences:
+            if difference.is_field:
+                action_name, args = steps[max(difference.step, 1) - 1]
+                action = find_action(action_name)
+                target = action.resolve_target(action.parse_args({**args, "cluster": row.cluster}))
+                fields.add((target, difference.path))
+    except InterlockError, ValueError, IndexError:
+        return set()
+    return fields

@@ -40,6 +40,14 @@ _ACTION_TEMPLATES = {
     "cronjob-run": "run {name} now",
     "rerun-job": "run the Job {name} again",
 }
+PHRASE_WORDING = " ".join(
+    [
+        *_ACTION_TEMPLATES.values(),
+        "for another until again in Git, then at least and at most, the limit and request none",
+        "the Helm release to its previous revision",
+    ]
+)
+"""The words that a phrase adds to those of a stored request."""
 
 
 def describe_change_request(action: str, args: Mapping[str, JsonValue]) -> str:

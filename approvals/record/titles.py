@@ -11,6 +11,7 @@ from interlock.approvals.clusters.edits.arguments import get_kind_name
 from interlock.approvals.record.changes import Change
 from interlock.approvals.record.relations import EarlierRequest
 from interlock.approvals.record.request_phrases import (
+    PHRASE_WORDING,
     PULL_REQUEST,
     PULL_REQUEST_DRAFT,
     PULL_REQUEST_UNDO,
@@ -22,6 +23,8 @@ from interlock.core.text.wording import format_count
 
 DRAFT_TITLE = "open a pull request with a draft"
 """Stands for a draft's own title, which may repeat what only the readers of a repository may see."""
+TITLE_WORDING = f"{PHRASE_WORDING} {DRAFT_TITLE} the undo return of an earlier change keep at replicas"
+"""The words that a title adds to those of a stored request."""
 
 
 def format_title(change: Change) -> str:

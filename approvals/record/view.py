@@ -177,6 +177,11 @@ def build_change_view(change: Change, format_name: NameFormatter = str) -> Chang
     )
 
 
+def get_state_phrase(state: State) -> str:
+    """Word a state alone, for an event that comes without its change."""
+    return WORDING_BY_STATUS[STATUS_BY_STATE[state]].phrase
+
+
 def _get_owed_ending(change: Change) -> Ending | None:
     """A change that wrote nothing has nothing to take back."""
     has_written = change.outcome is not None and change.outcome.changed is not False
@@ -241,12 +246,24 @@ def _explain_status(change: Change, status: Status) -> str:
         if ending and ending.settlement:
             explanation += " It stays as it is." if ending.settlement.stays else " It is back now."
         return explanation
+    if ending and status == "not_back":
+        return _explain_missed_return(ending)
     has_trouble = ending is not None and (change.state == "FAILED" or ending.needs_attention or ending.reason)
     if ending and has_trouble and status != "undone":
         return ending.format_status()
     if change.redone_by:
         return "It was taken back, and then made again."
     return WORDING_BY_STATUS[status].explanation
+
+
+def _explain_missed_return(ending: Ending) -> str:
+    reason = f" The reason: {ending.reason.removesuffix('.')}." if ending.reason else ""
+    sentences = [f"It was to end at {ending.at:%Y-%m-%d %H:%M} UTC.{reason}"]
+    if ending.is_partial:
+        sentences.append("Only a part went back.")
+    if ending.is_paused:
+        sentences.append("Argo CD or Flux stays paused until somebody resumes it.")
+    return " ".join([*sentences, ending.undo_warning]).rstrip()
 
 
 def _describe_origin(change: Change, format_name: NameFormatter) -> str:
@@ -256,4 +273,6 @@ def _describe_origin(change: Change, format_name: NameFormatter) -> str:
     name = format_name(starter.principal)
     if starter.kind != "person":
         return f"requested by {'an alert' if starter.kind == 'alert' else 'automation'} ({name})"
-    return f"{name} asks to end it early" if change.returns else f"requested by {name}"
+    if change.returns:
+        return f"{name} asks to end it early"
+    return f"requested by {', '.join(dict.fromkeys(map(format_name, change.requesters)))}"

@@ -14,6 +14,8 @@ from interlock.core.audit.log import AuditLog
 from interlock.core.store.tables import audit, change, decision, turn
 
 _BATCH_SIZE = 500
+_MARKS_OF_BORROWED_TITLES = ('"undoes"', '"end-change"', '"keep-change"')
+"""Such a request is shown with the words of the change that it undoes, ends or keeps."""
 
 
 @dataclass(frozen=True)
@@ -94,6 +96,7 @@ class _TextSearch:
         change_ids = select(change.c.id).where(
             self.match_text(stored_request, word.text)
             | self.match_text(stored_request, '"joined_change"')  # its records show the change that it joined
+            | or_(*(self.match_text(stored_request, mark) for mark in _MARKS_OF_BORROWED_TITLES))
             | change.c.card.is_(None)  # its target is worded only when it is shown
             | self.match_text(change.c.card.cast(Text), word.text)
             | change.c.id.in_(select(decision.c.change).where(has_reason))

@@ -69,6 +69,13 @@ def read_halt_reason_in_transaction(connection: Connection) -> str:
     return (row.reason or DEFAULT_HALT_REASON) if row else ""
 
 
+def read_halt_origin(store: Store) -> tuple[str, str] | None:
+    """Return who started the active halt and its stored time, or None if there is no halt."""
+    with store.read() as connection:
+        row = connection.execute(_SELECT_ACTIVE_HALT.add_columns(halt.c.principal, halt.c.at)).first()
+    return (row.principal, row.at) if row else None
+
+
 def read_latest_halt_id(connection: Connection) -> int:
     """Return the id of the most recent halt, or 0 if there has never been one."""
     return connection.execute(select(func.max(halt.c.id))).scalar() or 0

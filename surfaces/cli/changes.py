@@ -43,6 +43,16 @@ _EXIT_CODES_BY_STATE = {
     "SUCCEEDED": EXIT_DONE,
     "DENIED": EXIT_REFUSED,
 }
+_RELATION_KEYS = (
+    "undoes",
+    "undone_by",
+    "redone_by",
+    "returns",
+    "returned_by",
+    "keeps",
+    "kept_by",
+    "superseded_by",
+)
 ChangeDocument = Mapping[str, Any]
 """The JSON form of a `Change` with its `link`, built locally or received over HTTP."""
 
@@ -131,6 +141,7 @@ def print_change(change: ChangeDocument, *, as_json: bool, is_demo: bool = False
 def format_change_details(change: ChangeDocument, *, is_demo: bool = False) -> Iterable[str]:
     """Yield the lines that describe a change to a person."""
     yield f"{change['id']}  {change['state']}"
+    yield from _iter_view_lines(change)
     if change["note"]:
         yield escape_invisible_chars(f"note: {change['note']}")
     yield ""
@@ -158,10 +169,6 @@ def format_change_details(change: ChangeDocument, *, is_demo: bool = False) -> I
         yield escape_invisible_chars(owner_notice, multiline=False)
     if change["state"] == "PROPOSED" and (cap_delay := change.get("cap_delay")):
         yield escape_invisible_chars(f"Even if approved, it must wait: {cap_delay['text']}.", multiline=False)
-    if change.get("ending"):
-        from interlock.approvals.gate.endings import Ending
-
-        yield escape_invisible_chars(Ending.model_validate_json(json.dumps(change["ending"])).format_status())
     yield from _format_night_approval(change)
     yield from _format_change_outcome(change.get("outcome"), is_demo=is_demo)
     if follow_up := change.get("follow_up"):
@@ -175,6 +182,13 @@ def format_change_details(change: ChangeDocument, *, is_demo: bool = False) -> I
         )
     if change["state"] == "PROPOSED" and change.get("link"):
         yield f"\ndecide: {change['link']}"
+
+
+def _iter_view_lines(change: ChangeDocument) -> Iterable[str]:
+    """A service of an earlier release sends no view."""
+    if view := change.get("view"):
+        yield escape_invisible_chars(f"{view['title']} ({view['origin']})", multiline=False)
+        yield escape_invisible_chars(f"{view['standing']}. {view['explanation']}".rstrip(), multiline=False)
 
 
 def print_approval_step(change: ChangeDocument) -> None:
@@ -191,11 +205,12 @@ def print_approval_step(change: ChangeDocument) -> None:
 
 def format_change_summary_line(change: ChangeDocument) -> str:
     """Format a change as one line, in which its worst finding comes before the action."""
-    requesters = ",".join(change["requesters"])
+    view = change["view"]
     findings = (change.get("card") or {}).get("findings")
     lead = f"{ChangeFinding.model_validate(findings[0]).format_sentence()} " if findings else ""
     return escape_invisible_chars(
-        f"{change['id']}  {change['state']:<15} {lead}{change['action']} {change['target']} (requested by {requesters})",
+        f"{change['id']}  {change['state']:<15} {lead}{view['title']} · {change['target']} ({view['origin']})"
+        f" · {view['standing']}",
         multiline=False,
     )
 
@@ -313,11 +328,9 @@ def _iter_later_events(change: ChangeDocument) -> Iterable[str]:
     lines = [
         f"{_format_person(change, person_id)} left the request" for person_id in change.get("left_by", ())
     ]
-    lines += [
-        f"{key.replace('_', ' ')} {change[key]}"
-        for key in ("undoes", "undone_by", "redone_by")
-        if key in change
-    ]
+    lines += [f"{key.replace('_', ' ')} {change[key]}" for key in _RELATION_KEYS if key in change]
+    lines += [f"reruns the Job of {rerun['change']}" for rerun in change.get("reruns", ()) if rerun["change"]]
+    lines += [f"rerun by {change_id}" for change_id in change.get("rerun_by", ())]
     return (escape_invisible_chars(line, multiline=False) for line in lines)
 
 

@@ -57,7 +57,7 @@ class Decided(_StrictBody):
 
 
 class Settled(_StrictBody):
-    """The request body that reports what a person found after an execution with an unknown outcome."""
+    """The request body that reports what a person found after an unknown outcome or a missed return."""
 
     applied: bool
     reason: Reason
@@ -161,7 +161,7 @@ class ChangesApi:
             self._require_change_csrf_token(name, request, caller)
             return self._serialize_change(workflow.revoke_change(caller.identity, name, body.reason))
 
-        @routes.post("/changes/{name}/settle", summary="Record the outcome of a lost execution")
+        @routes.post("/changes/{name}/settle", summary="Settle a lost execution or a missed return")
         def settle(name: str, body: Settled, request: Request) -> JsonBody:
             caller = self._authenticate_with_scope(request, "decide")
             workflow = self._backends.require_approval_workflow()

@@ -13,7 +13,6 @@ from typing import TYPE_CHECKING
 from mcp_types import ToolAnnotations
 from pydantic import BaseModel, ConfigDict, Field, JsonValue
 
-from interlock.approvals.record.change_text import render_change_text
 from interlock.approvals.settings import ApprovalsSettings
 from interlock.core.clusters.settings import ClustersSettings
 from interlock.core.errors import BadInput, UnknownName
@@ -133,6 +132,8 @@ def _complete_action_args(request: ChangeRequestArgs, runtime: Runtime) -> dict[
 
 
 def _build_change_reply(change: Change, url: str, git_warning: str, *, is_demo: bool) -> Reply:
+    from interlock.approvals.record.change_text import render_change_text
+
     status = render_change_text(replace(change, card=None), url, is_demo=is_demo)
     if is_demo and change.state == "PROPOSED":
         command = " ".join(["interlock", *list_approval_arguments(change.id, change.digest)])

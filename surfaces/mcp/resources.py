@@ -131,10 +131,12 @@ class ResourceReader:
 
     def read_proposal_json(self, caller: McpCaller, change_id: str) -> str:
         """Return a change that the caller may see as JSON, with its preview and the URL where people decide."""
+        from interlock.approvals.record.view import build_change_view
+
         change_client = require_change_client(self.change_client or (lambda: None))
         change = change_client.get(caller.principal, change_id)
         url = build_decision_url(change, change_client, self.get_runtime(), caller)
-        return json.dumps({**change.to_json(), "url": url})
+        return json.dumps({**change.to_json(), "view": build_change_view(change).to_json(), "url": url})
 
 
 def register_resources(server: MCPServer[Any], resource_reader: ResourceReader) -> None:

@@ -21,6 +21,7 @@ from starlette.concurrency import run_in_threadpool
 from interlock import __version__
 from interlock.approvals.bootstrap import Approvals, resolve_signing_key_path
 from interlock.approvals.client.presence import HEARTBEAT_SECONDS, write_heartbeat
+from interlock.approvals.record.advice_keys import has_advice
 from interlock.approvals.record.changes import Change
 from interlock.approvals.record.follow_ups import FollowUpStore, PresentState
 from interlock.approvals.settings import ApprovalsSettings
@@ -132,6 +133,7 @@ def create_approvals_app(
         auth,
         Site(APPROVALS_NAV_ITEMS),
         chat_url=serve_settings.advice_url,
+        has_advice=partial(has_advice, store),
         load_present_state=load_present_state,
     )
     app.include_router(change_pages.build_router())

@@ -3,39 +3,21 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Mapping
 
 from interlock.agent.changes.follow_up.job_end import list_started_jobs
 from interlock.approvals.clusters.job_endings import GONE_PHRASE, JOB_SENTENCE_START
 from interlock.approvals.record.changes import Change
 from interlock.approvals.record.follow_ups import VERB_BY_REQUEST_OUTCOME, FollowUp
+from interlock.approvals.record.view import format_approval_count, get_state_phrase
 from interlock.approvals.sequences.request_steps import list_request_steps
-from interlock.core.formats.json_view import JsonView
 from interlock.core.text.wording import format_time_of_day, shorten_with_ellipsis
 
 CARD_KEY_PREFIX = "change:"
 HOLD_LINE = "Held until I have read a requester's message. Its writer can release the hold."
 _MAX_NOTE_LENGTH = 400
 _MAX_OUTPUT_LINES = 5
-PHRASE_BY_STATE: Mapping[str, str] = {
-    "REQUESTED": "waits for its preview",
-    "PROPOSED": "waits for approval",
-    "APPROVED": "is approved",
-    "CLAIMED": "is running",
-    "SUCCEEDED": "was made",
-    "FAILED": "failed",
-    "OUTCOME_UNKNOWN": "was sent, and its outcome is not known yet",
-    "STALE": "was not made, because its preview is outdated",
-    "EXPIRED": "expired, and was not made",
-    "DENIED": "was denied",
-    "REVOKED": "was cancelled, and was not made",
-}
 _STEP_LINE = re.compile(r"step \d+, .*: done$|\((?P<number>\d+)\) ")
 _SETBACK_STATES = ("FAILED", "OUTCOME_UNKNOWN", "STALE", "EXPIRED", "DENIED", "REVOKED")
-
-
-def get_state_phrase(change: Change) -> str:
-    return "was made, and its result is not known" if change.has_lost_job else PHRASE_BY_STATE[change.state]
 
 
 def format_waiting_lines(change: Change) -> list[str]:
@@ -46,7 +28,7 @@ def format_waiting_lines(change: Change) -> list[str]:
     if change.state == "REQUESTED":
         return [f"Waits for its preview until {expiry_time}."]
     if change.state == "PROPOSED":
-        approval_line = f"Waits for approval until {expiry_time}{_format_approval_count(change)}."
+        approval_line = f"Waits for approval until {expiry_time}{format_approval_count(change, ' ({})')}."
         cap_line = change.format_cap_warning()
         return [line for line in (approval_line, cap_line, *hold_lines) if line]
     if hold_lines:
@@ -72,7 +54,7 @@ def list_notable_outcome_lines(change: Change) -> list[str]:
 
 def describe_setback(change: Change, *, hidden: bool) -> str:
     """Return the text of a reply about a change that went wrong, or ''. It names no object."""
-    setback = PHRASE_BY_STATE[change.state] if change.state in _SETBACK_STATES else ""
+    setback = get_state_phrase(change.state) if change.state in _SETBACK_STATES else ""
     if change.stopped_by and not hidden:
         setback = "was stopped, and did not finish"
     if describe_request_outcome(change, hidden=hidden):
@@ -140,14 +122,6 @@ def _describe_bad_verdict(follow_up: FollowUp) -> str:
     if follow_up.stage == "unknown" and not follow_up.is_symptom_gone and not follow_up.replaced_by:
         return "is not known to have helped"
     return ""
-
-
-def _format_approval_count(change: Change) -> str:
-    quorum = JsonView(change.card.need).get_int("quorum") if change.card else None
-    approval_count = len(change.decisions)
-    if not quorum or quorum == 1 or approval_count >= quorum:  # a required group may still be missing
-        return ""
-    return f" ({approval_count} of {quorum} given)"
 
 
 def _format_approved_status(change: Change, note: str) -> str:

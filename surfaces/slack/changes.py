@@ -32,7 +32,8 @@ from interlock.agent.team.notes.model import Note
 from interlock.approvals.client.change_client import ChangeClient
 from interlock.approvals.record.changes import REPLACEMENT_NOTE_PREFIX, Change
 from interlock.approvals.record.follow_ups import FollowUp, FollowUpStore, PresentState, RequestOutcome, Stage
-from interlock.approvals.record.request_phrases import describe_change_request
+from interlock.approvals.record.titles import describe_place, format_title
+from interlock.approvals.record.view import ChangeView, build_change_view, get_state_phrase
 from interlock.core.clock import SystemClock
 from interlock.core.errors import BadInput, NotFound, PolicyDenied, UnknownName
 from interlock.core.identity import Principal
@@ -45,7 +46,6 @@ from interlock.core.text.excerpts import shorten_middle
 from interlock.core.text.wording import format_time_of_day
 from interlock.surfaces.change_summary import (
     describe_change,
-    describe_place,
     format_request_conditions,
     format_request_lines,
     summarize_request,
@@ -73,7 +73,6 @@ from interlock.surfaces.slack.change_status import (
     describe_request_outcome,
     describe_setback,
     format_waiting_lines,
-    get_state_phrase,
     list_notable_outcome_lines,
 )
 from interlock.surfaces.slack.channels import SlackChannels
@@ -349,15 +348,16 @@ def build_change_message(
     if hidden:
         return _build_hidden_message(change, link)
     names = names or DisplayNames()
+    view = build_change_view(change, names.format_name)
     follow_up = change.follow_up
     lines = (
         _format_follow_up_lines(change, follow_up, names)
         if follow_up
-        else _format_change_status_lines(change, names)
+        else _format_change_status_lines(change, view, names)
     )
     if change.stopped_by:
         lines.insert(0, f"Stopped by {names.format_name(change.stopped_by)}. Nothing is undone.")
-    lines += [record.format_status() for record in (change.night_approval, change.ending) if record]
+    lines += _list_later_lines(change, view)
     buttons = [*_build_way_out_buttons(change), *build_change_page_buttons(change, link)]
     pull_request = change.outcome.pull_request if change.outcome else None
     if pull_request and pull_request.url.startswith(("https://", "http://")):
@@ -392,12 +392,20 @@ def build_change_message(
         build_footnote_block("\n".join([conditions, *lines])),
     ]
     content = insert_before_buttons(build_text_message("\n".join(request_lines), buttons), blocks)
-    content["text"] = escape_slack_markup(f"{intro or f'{change.id} {get_state_phrase(change)}:'} {headline}")
+    content["text"] = escape_slack_markup(f"{intro or f'{change.id} {view.phrase}:'} {headline}")
     return content
 
 
+def _list_later_lines(change: Change, view: ChangeView) -> list[str]:
+    """Say what became of a change after it was made."""
+    lines = [change.night_approval.format_status()] if change.night_approval else []
+    if change.ending or change.was_undone or view.status == "kept":
+        lines.append(view.summary)
+    return lines
+
+
 def _build_hidden_message(change: Change, link: str) -> Mapping[str, JsonValue]:
-    lines = [f"{change.id} {get_state_phrase(change)}.", HIDDEN_DETAILS_NOTICE]
+    lines = [f"{change.id} {build_change_view(change).phrase}.", HIDDEN_DETAILS_NOTICE]
     if change.follow_up and change.follow_up.stage in ("gone", "held"):  # a reply tells of any other verdict
         lines[0] += f" {_HEADLINE_BY_STAGE[change.follow_up.stage]}."
     if change.is_held:
@@ -423,24 +431,24 @@ def _build_recovery_parts(turns: Sequence[Turn]) -> tuple[list[Block], list[Butt
     return blocks, buttons
 
 
-def _describe_state(change: Change) -> str:
-    """A change that was not made gets fewer words."""
-    phrase = get_state_phrase(change)
+def _describe_state(change: Change, view: ChangeView) -> str:
+    """A change that was not made gets fewer words. What became of one that was made has a line of its own."""
+    phrase = get_state_phrase(change.state) if change.state == "SUCCEEDED" else view.phrase
     is_dropped = change.state in ("DENIED", "EXPIRED", "REVOKED", "STALE")
     if is_dropped:
         phrase = phrase.partition(",")[0]
     if change.action == "steps" or (change.card and not is_dropped):
         return f"{change.id} {phrase}: {describe_change(change)}"
-    return f"{change.id} {phrase}: {describe_change_request(change.action, change.args)} in {_format_place(change)}"
+    return f"{change.id} {phrase}: {view.title} in {_format_place(change)}"
 
 
 def _format_place(change: Change) -> str:
     return f"{change.cluster}/{change.namespace}" if change.namespace else change.cluster
 
 
-def _format_change_status_lines(change: Change, names: DisplayNames) -> list[str]:
+def _format_change_status_lines(change: Change, view: ChangeView, names: DisplayNames) -> list[str]:
     is_card_shown = change.card and change.is_open
-    lines = [] if is_card_shown else [_describe_state(change)]
+    lines = [] if is_card_shown else [_describe_state(change, view)]
     # The waiting lines have the note of these states.
     is_plain_success = change.state == "SUCCEEDED" and change.note.endswith("applied and read back")
     if change.note and change.state not in ("APPROVED", "CLAIMED") and not is_plain_success:
@@ -479,7 +487,7 @@ def _format_follow_up_lines(change: Change, follow_up: FollowUp, names: DisplayN
     )
     place = describe_place(change.cluster, change.namespace)
     return [
-        f"{headline}: {describe_change_request(change.action, change.args)} {place} ({change.id})",
+        f"{headline}: {format_title(change)} {place} ({change.id})",
         *approvals,
         *follow_up.format_lines(change.requested_at),
         *list_notable_outcome_lines(change),

@@ -17,6 +17,7 @@ from interlock.agent.runtime import Runtime
 from interlock.approvals.client.change_client import ChangeClient
 from interlock.approvals.record.changes import Change
 from interlock.approvals.record.request_phrases import describe_change_request
+from interlock.approvals.record.view import build_change_view
 from interlock.core.errors import BadInput, NotFound, PolicyDenied
 from interlock.core.identity import Principal
 from interlock.core.identity.display_names import load_display_names
@@ -75,9 +76,12 @@ class EndAnnouncer:
         )
         lasting_args = {name: value for name, value in origin.args.items() if name != "until"}
         subject = f" ({describe_change_request(origin.action, lasting_args)})" if is_visible else ""
-        text = f"About {change.id}{subject}: {change.ending.format_status(shows_reason=is_visible)}"
+        names = load_display_names(self.runtime.store, self.runtime.people)
+        status = change.ending.format_status(shows_reason=False)
+        if is_visible:
+            status = build_change_view(change, names.format_name).summary
+        text = f"About {change.id}{subject}: {status}"
         if change.ending.state == "pending":
-            names = load_display_names(self.runtime.store, self.runtime.people)
             addressee = f" for {names.format_name(origin.requesters[0])}" if is_visible else ""
             end_time = f"{change.ending.at:%Y-%m-%d %H:%M} UTC"
             text = f"Reminder{addressee}: {change.id}{subject} goes back by itself at {end_time}."

@@ -14,6 +14,8 @@ from contextlib import suppress
 from pydantic import JsonValue
 
 from interlock.agent.answers.events import TurnEvent
+from interlock.approvals.gate.states import STATES
+from interlock.approvals.record.view import get_state_phrase
 from interlock.core.errors import BadInput, InterlockError
 from interlock.core.messaging import unread_messages
 from interlock.core.messaging.chat_threads import PostedMessage, Thread
@@ -22,7 +24,6 @@ from interlock.core.text.wording import capitalize_sentence
 from interlock.surfaces.answers import DRAFT_HEADING
 from interlock.surfaces.markdown import close_unfinished_markdown
 from interlock.surfaces.slack.blocks import Button, build_markdown_message, build_text_message
-from interlock.surfaces.slack.change_status import PHRASE_BY_STATE
 from interlock.surfaces.slack.poster import STATUS_UPDATE_INTERVAL_SECONDS, SlackPoster
 
 STOP_ACTION = unread_messages.STOP_ACTION
@@ -102,8 +103,7 @@ def _format_event_status(event: TurnEvent) -> str:
         return "" if event.by_model else capitalize_sentence(event.text)
     if isinstance(event, ToolStarted):
         return event.tool.replace("_", " ").capitalize()
-    return (
-        f"Change {event.change} {PHRASE_BY_STATE.get(event.state, 'has news')}"
-        if isinstance(event, ProposalEvent)
-        else ""
-    )
+    if not isinstance(event, ProposalEvent):
+        return ""
+    phrase = get_state_phrase(event.state) if event.state in STATES else "has news"
+    return f"Change {event.change} {phrase}"

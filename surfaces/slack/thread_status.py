@@ -11,13 +11,14 @@ from contextlib import suppress
 
 from interlock.agent.incidents.store import IncidentStore
 from interlock.agent.runtime import Runtime
+from interlock.approvals.record.view import build_change_view
 from interlock.core.clock import SystemClock
 from interlock.core.errors import BadInput, NotFound, UnknownName
 from interlock.core.formats.json_view import JsonView
 from interlock.core.messaging.chat_threads import Thread
 from interlock.core.messaging.thread_store import ThreadStore
 from interlock.core.text.wording import format_name_list, format_time_of_day
-from interlock.surfaces.slack.change_status import CARD_KEY_PREFIX, get_state_phrase
+from interlock.surfaces.slack.change_status import CARD_KEY_PREFIX
 
 MEMBER_RULES = ("unmapped", "no-guests", "access.ask", "may-ask")
 """The refusals of people of our own workspace."""
@@ -56,4 +57,6 @@ def _list_change_states(runtime: Runtime, threads: ThreadStore, thread: Thread) 
             with suppress(BadInput, NotFound, UnknownName):
                 changes.append(runtime.approvals.change_client.get_redacted_change(key.split(":")[1]))
     changes.sort(key=lambda change: change.requested_at)
-    return [f"The change {change.id} {get_state_phrase(change)}." for change in changes[-_MAX_CHANGES:]]
+    return [
+        f"The change {change.id} {build_change_view(change).phrase}." for change in changes[-_MAX_CHANGES:]
+    ]

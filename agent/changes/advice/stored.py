@@ -17,6 +17,7 @@ from interlock.agent.answers.stored import parse_stored_answer
 from interlock.agent.answers.turns import Turn
 from interlock.agent.changes.advice.model import Advice
 from interlock.agent.settings import AgentSettings
+from interlock.approvals.record.advice_keys import ADVICE_KEY_PREFIX
 from interlock.core.clock import parse_time
 from interlock.core.errors import StoreFailed
 from interlock.core.formats.json_view import JsonView
@@ -25,7 +26,6 @@ from interlock.core.identity import Principal
 if TYPE_CHECKING:
     from interlock.approvals.record.changes import Change
 
-ADVICE_KEY_PREFIX = "advice:"
 _SURROUNDINGS_KEY_PREFIX = "surroundings:"
 _OWNER = Principal("interlock:advice", kind="service")
 

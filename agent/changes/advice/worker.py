@@ -16,7 +16,8 @@ from sqlalchemy import literal, select
 
 from interlock.agent.changes.advice.model import Advice
 from interlock.agent.changes.advice.proposals import AdviceServices, advise_on_proposal
-from interlock.agent.changes.advice.stored import ADVICE_KEY_PREFIX, has_stored_advice, store_advice
+from interlock.agent.changes.advice.stored import has_stored_advice, store_advice
+from interlock.approvals.record.advice_keys import ADVICE_KEY_PREFIX
 from interlock.approvals.record.change_text import render_change_text
 from interlock.approvals.record.follow_ups import FollowUpStore
 from interlock.core.errors import Unreachable

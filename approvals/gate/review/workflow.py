@@ -51,6 +51,7 @@ from interlock.approvals.gate.review.night_approval import (
 )
 from interlock.approvals.gate.review.proposal_builder import ProposalBuilder
 from interlock.approvals.gate.review.returns import ReturnBuilder
+from interlock.approvals.gate.review.settling import can_be_settled, record_settlement
 from interlock.approvals.gate.rules.checks import (
     ProposalInvalid,
     can_sign_alone,
@@ -297,35 +298,24 @@ class ApprovalWorkflow:
         return self._select_view(effective_policy, revoker.principal, change)
 
     def resolve_outcome_manually(self, approver: Approver, id: str, *, applied: bool, reason: str) -> Change:
-        """Record a person's statement of whether a change with an unknown outcome was applied.
+        """Record a person's statement of whether a change is in effect, after an unknown outcome or a missed return.
 
-        Raises PolicyDenied if this person may not decide on the change. Raises TransitionNotAllowed if its
-        outcome is not unknown.
+        Raises PolicyDenied if this person may not decide on the change. Raises TransitionNotAllowed if there
+        is nothing to settle.
         """
         effective_policy = self._load_policy()
         redacted_reason = self._redactor.clean_text(check_reason_length(reason))
         with self._change_store.open_transaction(self._follow_join(id)) as transaction:
             event: Event = "succeed" if applied else "fail"
-            if transaction.row.state != "OUTCOME_UNKNOWN":
+            if not can_be_settled(transaction.row):
                 raise TransitionNotAllowed(transaction.row.state, event)
             proposal = parse_and_verify_proposal(transaction.row.proposal, transaction.row.digest)
             require_authorized_approver(
                 approver, proposal, effective_policy, "settle", self._change_store.clock.now()
             )
             require_change_reader(effective_policy, approver.principal.principal, transaction.row)
-            outcome: dict[str, JsonValue] = {
-                "changed": applied,
-                "verified": False,
-                "evidence": f"a person settled it: {redacted_reason}",
-                "inverse": None,
-            }
-            transaction.apply_transition(
-                event,
-                actor=approver.principal.principal.id,
-                note=f"settled by hand: {redacted_reason}",
-                audit_fields={"changed": applied},
-                outcome=outcome,
-            )
+            settler_id = approver.principal.principal.id
+            record_settlement(transaction, settler_id, is_applied=applied, reason=redacted_reason)
         change = self._reader.get_redacted_change(id)
         return self._select_view(effective_policy, approver.principal.principal, change)
 

@@ -1,9 +1,11 @@
-"""The `interlock proposals` command, which lists changes, by default the pending ones."""
+"""The `interlock proposals` command, which lists changes, by default the open ones."""
 
 from __future__ import annotations
 
 import json
+from collections.abc import Sequence
 from importlib import import_module
+from typing import TYPE_CHECKING
 
 import click
 
@@ -12,8 +14,10 @@ from interlock.surfaces.cli.command_groups import summarize_command
 from interlock.surfaces.cli.night_review import review
 from interlock.surfaces.cli.options import RuntimeOptions, add_json_option, add_source_and_demo_options
 
-PENDING_STATES: tuple[State, ...] = ("REQUESTED", "PROPOSED", "APPROVED", "CLAIMED", "OUTCOME_UNKNOWN")
-
+if TYPE_CHECKING:
+    from interlock.approvals.client.change_client import ChangeClient
+    from interlock.approvals.record.changes import Change
+    from interlock.core.identity import Principal
 
 _COMMAND_BY_SUBCOMMAND = {
     "approve": "approve",
@@ -58,7 +62,7 @@ class ProposalCommands(click.Group):
     "states",
     multiple=True,
     type=click.Choice(STATES, case_sensitive=False),
-    help="Only changes in this state (repeatable; default: all pending changes).",
+    help="Only changes in this state (repeatable; default: all open changes).",
 )
 @click.option(
     "--unreviewed", is_flag=True, help="List what was approved under the night rule and awaits a review."
@@ -77,7 +81,8 @@ def proposals(
 ) -> None:
     """List, show, approve or cancel change requests.
 
-    Without a subcommand, list the pending changes that you may see, the newest first.
+    Without a subcommand, list the open changes that you may see, the newest first.
+    A change that must still go back is open.
     """
     if context.invoked_subcommand:
         given_options = [
@@ -98,12 +103,7 @@ def proposals(
     with source.open_runtime() as runtime:
         change_client = require_change_client(runtime)
         principal = resolve_current_user(runtime).principal
-        if unreviewed:
-            changes = change_client.list_unreviewed_changes(principal)[:limit]
-        else:
-            changes = change_client.list_visible_changes(
-                principal, states=states or PENDING_STATES, limit=limit
-            )
+        changes = _select_changes(change_client, principal, states, limit, unreviewed=unreviewed)
         rows = [
             build_change_document(change, change_client.build_approval_page_url(change)) for change in changes
         ]
@@ -120,3 +120,13 @@ def proposals(
     elif not rows:
         state_description = f"in state {', '.join(states)}" if states else "waiting"
         click.echo(f"no changes {state_description}; ask for one: interlock request ACTION --reason '...'")
+
+
+def _select_changes(
+    client: ChangeClient, principal: Principal, states: Sequence[State], limit: int, *, unreviewed: bool
+) -> Sequence[Change]:
+    if unreviewed:
+        return client.list_unreviewed_changes(principal)[:limit]
+    if states:
+        return client.list_visible_changes(principal, states=states, limit=limit)
+    return client.list_open_changes(principal)[:limit]

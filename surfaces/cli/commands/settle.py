@@ -1,4 +1,4 @@
-"""The `interlock settle` command, which records the result of an execution whose outcome is unknown."""
+"""The `interlock settle` command, which closes an unknown outcome or a missed return."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ from interlock.surfaces.cli.options import (
 )
 @click.argument("change_id", metavar="ID")
 @click.option(
-    "--applied/--not-applied", required=True, help="The outcome that you found when you inspected the object."
+    "--applied/--not-applied", required=True, help="Whether you found the change in effect on the object."
 )
 @click.option("--reason", required=True, help="What you saw; it is written to the audit log.")
 @add_token_file_option
@@ -30,7 +30,7 @@ from interlock.surfaces.cli.options import (
 def settle(
     change_id: str, applied: bool, reason: str, token_file: str | None, source: RuntimeOptions, as_json: bool
 ) -> None:
-    """Record the real outcome of a change in state OUTCOME_UNKNOWN. The change is never run again."""
+    """Close a change whose outcome is unknown, or that did not go back. Nothing is run."""
     from interlock.surfaces.cli.approval_backends import select_approval_backend
     from interlock.surfaces.cli.changes import print_change
     from interlock.surfaces.cli.decisions import read_token_file

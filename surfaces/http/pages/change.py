@@ -23,16 +23,18 @@ from interlock.approvals.record.card_findings import format_finding
 from interlock.approvals.record.changes import Change
 from interlock.approvals.record.differences import CardDifference
 from interlock.approvals.record.outcome import Outcome
+from interlock.approvals.record.titles import describe_target
+from interlock.approvals.record.view import build_change_view
 from interlock.core.clusters.object_diff import DIFF_ARROW
 from interlock.core.clusters.shape_changes import NOTHING
 from interlock.core.errors import PolicyDenied, Unauthenticated
+from interlock.core.formats.json_view import JsonView
 from interlock.core.text.excerpts import shorten_middle
 from interlock.core.text.invisible_chars import escape_invisible_chars
 from interlock.core.text.wording import capitalize_sentence
 from interlock.surfaces.change_differences import Difference
 from interlock.surfaces.change_json import format_request_command
 from interlock.surfaces.change_summary import RequestSummary, summarize_request
-from interlock.surfaces.change_words import format_undo_title, get_state_label
 from interlock.surfaces.http.pages.change_preview import render_change_preview
 from interlock.surfaces.http.pages.change_progress import can_still_move, is_in_progress
 from interlock.surfaces.http.pages.change_story import (
@@ -77,13 +79,17 @@ def render_change_page(
     """
     names = view.site.names
     summary = replace(summarize_request(change, names), prefix="")
-    title = _format_title(change, summary, view.original)
-    should_follow = can_still_move(change) and not (view.problem or view.is_rehearsed)
+    title = _format_title(change, summary)
+    may_change = can_still_move(change) or change.can_request_undo
+    should_follow = may_change and not (view.problem or view.is_rehearsed)
     awaits_decision = change.state == "PROPOSED"
     deadline = (
         join_html([", until ", view.render_local_time(change.card.expires_at)]) if change.card else None
     )
-    story = render_change_story(change, names, deadline if awaits_decision else None)
+    has_approve_button = "approve" in view.working_buttons  # Without it, the bottom bar names the signers.
+    story = render_change_story(
+        change, names, deadline if awaits_decision else None, shows_signers=has_approve_button
+    )
     undo_warnings = (
         list_undo_warnings(change, view.original)
         if view.original and change.undoes and change.is_open
@@ -93,12 +99,8 @@ def render_change_page(
         title,
         *(render_tag("p", text, class_="note warning") for text in undo_warnings),
         _render_present_state(view),
-        render_tag(
-            "p",
-            None if title == summary.sentence else f"{summary.sentence} · ",
-            summary.target,
-            class_="requester",
-        ),
+        _render_subtitle(change, summary, title, view),
+        _render_earlier_changes(change),
         _render_problem_alert(change, view),
         render_tag("p", f"{capitalize_sentence(view.service_absence)}.", class_="note warning", role="status")
         if view.service_absence and (change.is_open or change.state == "CLAIMED")
@@ -110,15 +112,14 @@ def render_change_page(
         None if awaits_decision else story,
         _render_next_requests(change, view),
         render_settle_form(change, view),
-        _render_execution_outcome(change.outcome, is_demo=view.site.is_demo, is_undone=change.was_undone)
+        _render_execution_outcome(
+            change.outcome, is_demo=view.site.is_demo, is_undone=not change.can_request_undo
+        )
         if change.outcome
         else None,
-        _render_approval_card(change.card, summary, title)
+        _render_approval_card(change, change.card, summary, title, view)
         if change.card
         else _render_request_without_preview(change, view),
-        render_change_link("It takes back ", view.original.id, "an earlier change")
-        if view.original
-        else None,
         view.advice,
         _render_advice_link(change, view),
         _render_team_notes(view),
@@ -127,7 +128,7 @@ def render_change_page(
         render_section("Status", story) if awaits_decision else None,
         render_revoke_form(change, view),
         render_review_section(change, view),
-        _render_card_details(change.card, view) if change.card else None,
+        _render_card_details(change, change.card, view) if change.card else None,
         _render_decisions_table(change, view),
         render_section("History", render_change_history(history, names, view.now)),
         _render_onward_links(change, view),
@@ -141,11 +142,30 @@ def render_change_page(
     )
 
 
-def _format_title(change: Change, summary: RequestSummary, original: Change | None) -> str:
+def _format_title(change: Change, summary: RequestSummary) -> str:
     """Return a title that leaves room for the place and the diff on a phone. The card has a longer finding whole."""
-    if undo_title := format_undo_title(change, original):
-        return undo_title
+    if not change.is_open or change.earlier_request:
+        return capitalize_sentence(build_change_view(change).title)
     return summary.lead if 0 < len(summary.lead) <= _MAX_TITLE_LENGTH else summary.sentence
+
+
+def _render_subtitle(change: Change, summary: RequestSummary, title: str, view: ChangePageView) -> Html:
+    """Say who asks and where, unless the title has said it."""
+    origin = capitalize_sentence(build_change_view(change, view.site.names.format_name).origin)
+    if change.is_open and not (change.returns or change.keeps):
+        origin = "" if title == summary.sentence else summary.sentence
+    return render_tag("p", " · ".join(filter(None, (origin, describe_target(change)))), class_="requester")
+
+
+def _render_earlier_changes(change: Change) -> Html:
+    links = [
+        ("It takes back ", change.undoes or change.returns, "an earlier change"),
+        ("It keeps ", change.keeps, "a temporary change"),
+        *((f"The Job {rerun.job} came from ", rerun.change, "an earlier change") for rerun in change.reruns),
+    ]
+    return join_html(
+        render_change_link(opening, change_id, label) for opening, change_id, label in links if change_id
+    )
 
 
 def _render_next_requests(change: Change, view: ChangePageView) -> Html:
@@ -164,8 +184,11 @@ def _render_advice_link(change: Change, view: ChangePageView) -> Html:
     """Link to the chat service, which alone can tell who may read the advice and a hidden reason."""
     if not view.chat_page_url or (change.state != "PROPOSED" and not change.is_reason_hidden):
         return EMPTY_HTML
-    subject = "the reason, the second opinion" if change.is_reason_hidden else "the second opinion"
-    link = render_tag("a", f"Read {subject}, the evidence and the whole objects", href=view.chat_page_url)
+    subjects = ["the reason"] if change.is_reason_hidden else []
+    if view.has_advice:
+        subjects.append("the second opinion")
+    label = f"Read {', '.join([*subjects, 'the evidence'])} and the whole objects"
+    link = render_tag("a", label, href=view.chat_page_url)
     return render_tag("p", link, class_="note")
 
 
@@ -200,7 +223,10 @@ def _render_problem_alert(change: Change, view: ChangePageView) -> Html:
         return EMPTY_HTML
     message, hint = view.describe_error(view.problem), omit_command_hint(view.problem.hint)
     if isinstance(view.problem, TransitionNotAllowed):
-        message, hint = f"This came too late. The change's state is now: {get_state_label(change)}.", ""
+        message, hint = (
+            f"This came too late. The change's state is now: {build_change_view(change).label}.",
+            "",
+        )
     parts = (
         [render_tag("p", f"Rule: {view.problem.rule}", class_="soft")]
         if isinstance(view.problem, PolicyDenied)
@@ -220,7 +246,9 @@ def _render_problem_alert(change: Change, view: ChangePageView) -> Html:
     return render_error_alert(message, hint and capitalize_sentence(hint), *parts)
 
 
-def _render_approval_card(card: Card, summary: RequestSummary, title: str) -> Html:
+def _render_approval_card(
+    change: Change, card: Card, summary: RequestSummary, title: str, view: ChangePageView
+) -> Html:
     findings = summary.findings[1:] if title == summary.lead else summary.findings
     badges = (
         ("BREAK GLASS", card.break_glass),
@@ -235,31 +263,49 @@ def _render_approval_card(card: Card, summary: RequestSummary, title: str) -> Ht
             for text, applies in badges
             if applies
         ),
-        render_tag("h2", "What changes", id="card"),
-        _render_differences(card, summary),
+        _render_subject(change, card, summary, view),
         render_tag(
             "div",
             *(
                 render_tag("p", format_finding(finding), class_="note warning" if finding.is_harm else "note")
                 for finding in findings
             ),
-            *(render_tag("p", text, class_="note warning") for text in card.other_warnings),
+            *(render_tag("p", text, class_="note warning") for text in _list_warnings(change, card)),
             id="warnings",
         ),
-        _render_return(card),
+        _render_return(change, card),
         class_="card",
         aria_labelledby="card",
     )
 
 
-def _render_return(card: Card) -> Html:
+def _render_subject(change: Change, card: Card, summary: RequestSummary, view: ChangePageView) -> Html:
+    """A keep writes nothing, so its approvers read the differences of the change that it keeps."""
+    kept_change = view.original if change.keeps else None
+    if kept_change is None or kept_change.card is None:
+        return render_tag("h2", "What changes", id="card") + _render_differences(card, summary)
+    kept_summary = summarize_request(kept_change, view.site.names)
+    return render_tag("h2", "What stays", id="card") + _render_differences(kept_change.card, kept_summary)
+
+
+def _list_warnings(change: Change, card: Card) -> list[str]:
+    """The page links the kept change, whose id tells a person nothing."""
+    if not change.keeps:
+        return list(card.other_warnings)
+    return [warning.replace(change.keeps, "The change") for warning in card.other_warnings]
+
+
+def _render_return(change: Change, card: Card) -> Html:
     if not card.end_sentence:
         return EMPTY_HTML
     lines = (
         render_tag("li", render_tag("span", _render_diff_line(difference), class_="exact"))
         for difference in card.return_differences
     )
-    sentence = render_tag("p", f"{card.end_sentence} Your approval also covers this:")
+    text = "Its approval also covers this return:"
+    if change.is_open:
+        text = f"{card.end_sentence} Your approval also covers this:"
+    sentence = render_tag("p", text)
     return render_tag("h2", "Its end") + sentence + render_tag("ul", *lines, class_="diff")
 
 
@@ -271,7 +317,7 @@ def _render_differences(card: Card, summary: RequestSummary) -> Html:
     return render_tag("ul", *map(_render_difference, summary.differences), class_="diff")
 
 
-def _render_card_details(card: Card, view: ChangePageView) -> Html:
+def _render_card_details(change: Change, card: Card, view: ChangePageView) -> Html:
     manager = (
         "Not known: the cluster names no tool, and no code was searched"
         if card.owner == CODE_NOT_CHECKED_NOTE
@@ -279,15 +325,17 @@ def _render_card_details(card: Card, view: ChangePageView) -> Html:
     )
     conditions = render_definition_list(
         ("Risk", card.risk),
-        ("Needs", card.quorum),
+        ("Needs", _describe_quorum(card) if change.is_open else None),
         ("Owners", card.owner_names),
-        ("Undone by", card.undone_by),
+        ("To undo it", None if change.outcome or change.keeps else card.undone_by),
         ("Managed by", manager),
         ("Proposal", render_tag("code", card.short_digest)),
     )
     request_details = render_definition_list(
         ("Action", card.title),
+        ("Target", card.target),
         ("Arguments", render_bullet_list(card.args)),
+        ("Who may approve", card.quorum),
         ("Preview", card.source),
         ("Requested by", ", ".join(map(view.site.names.format_name_with_id, card.requesters))),
         ("Expires", view.render_local_time(card.expires_at)),
@@ -297,6 +345,18 @@ def _render_card_details(card: Card, view: ChangePageView) -> Html:
     if card.related:
         return render_section("Unchanged, but related", render_bullet_list(card.related)) + details
     return details
+
+
+def _describe_quorum(card: Card) -> str:
+    """The whole rule is folded away with the whole request."""
+    need = JsonView(card.need)
+    quorum = need.get_int("quorum") or 1
+    text = "one person" if quorum == 1 else f"{quorum} people"
+    if groups := need.get_string_list("groups"):
+        text += f", with one of {' and one of '.join(groups)}"
+    if alone_groups := need.get_string_list("alone_groups"):
+        text += f", or one of {' or '.join(alone_groups)} alone"
+    return text
 
 
 def _render_difference(difference: Difference) -> Html:
@@ -408,7 +468,8 @@ def _render_decisions_table(change: Change, view: ChangePageView) -> Html:
 
 
 def _render_execution_outcome(outcome: Outcome, *, is_demo: bool, is_undone: bool) -> Html:
-    changed_label = {True: "yes", False: "no", None: "not known"}[outcome.changed]
+    """The standing has said that a change was made, so only the exceptions get a line."""
+    changed_label = {True: None, False: "no", None: "not known"}[outcome.changed]
     undo_command = (
         format_request_command(outcome.inverse, is_demo=is_demo) if outcome.inverse and not is_undone else ""
     )
@@ -416,7 +477,7 @@ def _render_execution_outcome(outcome: Outcome, *, is_demo: bool, is_undone: boo
         "Outcome",
         render_definition_list(
             ("Changed", changed_label),
-            ("Read back", "yes" if outcome.verified else "no"),
+            ("Read back", None if outcome.verified else "no"),
             ("Seen", render_tag("pre", outcome.evidence) if "\n" in outcome.evidence else outcome.evidence),
             ("To undo", render_tag("code", undo_command) if undo_command else None),
         ),

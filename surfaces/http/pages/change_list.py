@@ -2,19 +2,20 @@
 
 from __future__ import annotations
 
-import sys
-from collections.abc import Iterable
+from collections.abc import Callable, Iterable, Sequence
 from dataclasses import replace
 from datetime import datetime
 from typing import TYPE_CHECKING
 from urllib.parse import quote
 
-from interlock.approvals.gate.states import OPEN_STATES, STATES, State
+from interlock.approvals.gate.states import STATES
 from interlock.approvals.record.changes import Change
+from interlock.approvals.record.titles import describe_target
+from interlock.approvals.record.view import UNFINISHED_STATES, WORDING_BY_STATUS, build_change_view
 from interlock.core.identity.display_names import DisplayNames
+from interlock.core.text.wording import capitalize_sentence
 from interlock.surfaces.change_json import ENABLE_CHANGES_HINT
 from interlock.surfaces.change_summary import summarize_request
-from interlock.surfaces.change_words import STATE_LABELS, describe_change_state, get_state_label
 from interlock.surfaces.http.pages.change_progress import render_state_pill
 from interlock.surfaces.http.pages.filters import PAGE_SIZE, ListFilter
 from interlock.surfaces.http.pages.html import Html, render_tag
@@ -31,8 +32,8 @@ if TYPE_CHECKING:
     from interlock.core.identity import Principal
 
 MAX_SEARCHED_CHANGES = 500
-_UNFINISHED_STATES: frozenset[State] = frozenset({*OPEN_STATES, "CLAIMED", "OUTCOME_UNKNOWN"})
-NO_OPEN_CHANGES_TEXT = "No change waits for a decision."
+_STATE_LABELS = [wording.label for wording in WORDING_BY_STATUS.values()]
+NO_OPEN_CHANGES_TEXT = "No change waits for a decision or its return."
 NO_ENDED_CHANGES_TEXT = (
     "Nothing was changed yet. Changes are requested in the chat, or with `interlock request`."
 )
@@ -44,22 +45,23 @@ def render_change_list_page(
     list_filter: ListFilter,
     *,
     site: Site,
-    halt_section: Html,
+    render_halt_section: Callable[[Sequence[Change]], Html],
     now: datetime,
 ) -> str:
-    """Render all matching changes that wait for somebody, and then one page of the ended ones."""
+    """Render all matching changes that are open, and then one page of the ended ones."""
 
     def select_matches(changes: Iterable[Change]) -> list[Change]:
         return [change for change in changes if _matches_filter(change, list_filter, site.names)]
 
+    all_open_changes = change_client.list_open_changes(viewer)
+    open_ids = {change.id for change in all_open_changes}
     open_changes = unreviewed_changes = []
     if not list_filter.before:
-        open_changes = select_matches(
-            change_client.list_visible_changes(viewer, states=_UNFINISHED_STATES, limit=sys.maxsize)
-        )
+        open_changes = select_matches(all_open_changes)
+        open_changes.sort(key=lambda change: not build_change_view(change).needs_attention)
         unreviewed_changes = select_matches(reversed(change_client.list_unreviewed_changes(viewer)))
     limit = MAX_SEARCHED_CHANGES if list_filter.is_active else PAGE_SIZE + 1
-    ended_states = set(STATES).difference(_UNFINISHED_STATES)
+    ended_states = set(STATES).difference(UNFINISHED_STATES)
     searched_changes = change_client.list_visible_changes(
         viewer, states=ended_states, limit=limit, before=list_filter.before
     )
@@ -77,10 +79,14 @@ def render_change_list_page(
         ("Open", open_changes, NO_OPEN_CHANGES_TEXT),
         (
             "Approved alone, and not reviewed yet",
-            [change for change in unreviewed_changes if change.state in ended_states],
+            [change for change in unreviewed_changes if change.id not in open_ids],
             "",
         ),
-        ("Ended", [change for change in ended_changes if not change.awaits_review], NO_ENDED_CHANGES_TEXT),
+        (
+            "Ended",
+            [change for change in ended_changes if not (change.awaits_review or change.id in open_ids)],
+            "" if ended_changes else NO_ENDED_CHANGES_TEXT,
+        ),
     ):
         if changes:
             rows = (_render_change_list_item(change, site.names, now) for change in changes)
@@ -92,8 +98,8 @@ def render_change_list_page(
     has_rows = open_changes or searched_changes or list_filter.is_active
     return render_page(
         "Changes",
-        halt_section,
-        list_filter.render_form(CHANGES_NAV.path, "changes", state=STATE_LABELS) if has_rows else None,
+        render_halt_section(all_open_changes),
+        list_filter.render_form(CHANGES_NAV.path, "changes", state=_STATE_LABELS) if has_rows else None,
         *(sections or [list_filter.render_no_match_note(CHANGES_NAV.path, "changes")]),
         page_links,
         site=site,
@@ -126,6 +132,7 @@ def render_changes_disabled_page(*, site: Site, viewer_id: str) -> str:
 
 
 def _matches_filter(change: Change, list_filter: ListFilter, names: DisplayNames) -> bool:
+    view = build_change_view(change, names.format_name)
     people = map(
         names.format_name_with_id,
         (*change.requesters, *(decision.principal for decision in change.decisions)),
@@ -137,19 +144,27 @@ def _matches_filter(change: Change, list_filter: ListFilter, names: DisplayNames
         change.target,
         change.reason,
         headline,
+        view.title,
         *people,
-        state=get_state_label(change),
+        state=view.label,
     )
 
 
 def _render_change_list_item(change: Change, names: DisplayNames, now: datetime) -> Html:
-    summary = summarize_request(change, names)
-    headline = f"Undo: {replace(summary, prefix='').headline}" if change.undoes else summary.headline
+    view = build_change_view(change, names.format_name)
+    facts = [describe_target(change)]
+    if change.is_open and not change.is_scheduled:  # Approvers need the harms and the values.
+        summary = replace(summarize_request(change, names), prefix="Undo: " if change.undoes else "")
+        headline = summary.headline
+    else:
+        headline = capitalize_sentence(view.title)
+        facts.append(view.origin)
+    at = change.written_at or change.requested_at
     return render_tag(
         "li",
-        render_state_pill(change),
+        render_state_pill(view, now),
         render_tag("a", headline, href=f"/changes/{quote(change.id)}"),
-        render_time_element(change.requested_at, format_utc_time(change.requested_at, now)),
-        render_tag("p", " · ".join(filter(None, (summary.target, describe_change_state(change))))),
+        render_time_element(at, format_utc_time(at, now)),
+        render_tag("p", " · ".join(facts)),
         data_key=change.id,
     )

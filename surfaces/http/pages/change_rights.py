@@ -73,7 +73,7 @@ def _predict_verdict_refusals(workflow: ApprovalWorkflow, caller: Caller, change
             refusals["deny"] = find_refusal(
                 lambda: require_permission(require_approver(caller), change.id, "deny")
             )
-    if change.state == "OUTCOME_UNKNOWN":
+    if change.awaits_settling:
         refusals["settle"] = find_refusal(
             lambda: require_permission(require_approver(caller), change.id, "settle")
         )

@@ -10,16 +10,23 @@ from urllib.parse import quote
 from pydantic import JsonValue
 
 from interlock.approvals.record.changes import Change
-from interlock.core.clock import parse_time
+from interlock.approvals.record.view import ChangeView, build_change_view
+from interlock.approvals.sequences.request_steps import list_request_steps
+from interlock.core.clock import SystemClock, parse_time
 from interlock.core.identity.display_names import DisplayNames
 from interlock.surfaces.change_differences import word_card_differences
-from interlock.surfaces.change_words import describe_change_state, describe_participants, get_state_label
+from interlock.surfaces.change_words import (
+    describe_missing_signers,
+    describe_participants,
+    describe_uncounted_approvals,
+)
 from interlock.surfaces.http.pages.change_progress import render_change_progress
 from interlock.surfaces.http.pages.html import EMPTY_HTML, Child, Html, join_html, render_tag
 from interlock.surfaces.http.pages.layout import link_bracketed_changes, render_bullet_list
 from interlock.surfaces.http.pages.times import format_utc_time, render_time_element
 
 _RULE_PATTERN = re.compile(r" \(rule: [\w.-]+\)")
+_JOB_ACTIONS = ("cronjob-run", "rerun-job", "run-task")
 _LABEL_BY_EVENT = {
     "request": "Requested",
     "propose": "Previewed",
@@ -33,7 +40,7 @@ _LABEL_BY_EVENT = {
     "stale": "Outdated",
     "claim": "Started",
     "resume": "Continued",
-    "succeed": "Applied",
+    "succeed": "Finished",
     "fail": "Failed",
     "lose": "Interrupted",
     "reopen": "Reopened",
@@ -42,36 +49,80 @@ _LABEL_BY_EVENT = {
     "review": "Reviewed",
     "hold": "Held",
     "release": "Released",
+    "end": "Announced",
+    "settle": "Settled",
+    "keep": "Kept",
+    "supersede": "Superseded",
+    "undo": "Undone",
+    "redo": "Made again",
+}
+_EVENTS_WITHOUT_NOTE = ("join", "vote", "succeed")
+"""The page says in another place what their notes say."""
+_LINK_BY_RELATION = {
+    "undone_by": "See the undo",
+    "redone_by": "See the change that made it again",
+    "returned_by": "See its return",
+    "kept_by": "See the request that kept it",
+    "superseded_by": "See the later change",
 }
 
 
-def render_change_story(change: Change, names: DisplayNames, deadline: Child = None) -> Html:
+def render_change_story(
+    change: Change, names: DisplayNames, deadline: Child = None, *, shows_signers: bool = True
+) -> Html:
     """Render how far a change has come, who took part, what it waits for, and what followed."""
-    note = _format_note(change.note, names)
-    notes = [note, change.ending.format_status() if change.ending else ""]
-    warnings = [change.format_cap_warning()]
+    view = build_change_view(change, names.format_name)
+    warnings = [change.format_cap_warning(), describe_uncounted_approvals(change)]
+    if change.approvers:
+        warnings += [change.approvers.shortage, change.owner_notice]
     people = describe_participants(change, names)
-    if approvers := change.approvers:
-        warnings += [approvers.shortage, change.owner_notice]
-        people += [f"Can still approve: {approvers.format_names(names)}"] if approvers.known_ids else []
-    description = describe_change_state(change)
-    state = (render_tag("strong", get_state_label(change)), f": {description}" if description else None)
+    if shows_signers and (signers := describe_missing_signers(change, names)):
+        people.append(signers)
+    note = _format_note(change.note, names) if _has_telling_note(change) else ""
     return join_html(
         [
             render_change_progress(change),
-            render_tag("p", *state, deadline, role="status", class_="standing"),
-            render_change_link("Undone by ", change.undone_by, "a later change")
-            if change.undone_by
-            else None,
-            render_change_link("Made again by ", change.redone_by, "a later change")
-            if change.redone_by
-            else None,
-            *(render_tag("p", link_bracketed_changes(text), class_="remark") for text in notes if text),
+            _render_standing(view, deadline),
+            render_tag("p", link_bracketed_changes(note), class_="remark") if note else None,
             *(render_tag("p", text, class_="note warning") for text in warnings if text),
             render_tag("p", " ".join(people), class_="standing") if people else None,
+            _render_later_changes(change),
             _render_follow_up(change),
         ]
     )
+
+
+def _render_standing(view: ChangeView, deadline: Child) -> Html:
+    end_time = None
+    if view.ends_at:
+        end_time = render_time_element(view.ends_at, format_utc_time(view.ends_at, SystemClock().now()))
+    return render_tag(
+        "p",
+        render_tag("strong", view.label, view.qualifier, end_time),
+        deadline,
+        f". {view.explanation}".rstrip(),
+        role="status",
+        class_="note warning" if view.needs_attention else "standing",
+    )
+
+
+def _has_telling_note(change: Change) -> bool:
+    """The view counts the approvals, and says that a write succeeded. The note of a Job says how it ended."""
+    if change.state == "PROPOSED":
+        return change.approvers is None
+    if change.state == "SUCCEEDED" and change.outcome and change.outcome.verified:
+        return any(action in _JOB_ACTIONS for action, _ in list_request_steps(change.action, change.args))
+    return True
+
+
+def _render_later_changes(change: Change) -> Html:
+    links = [
+        (_LINK_BY_RELATION[relation], change_id)
+        for relation, change_id in change.list_relations().items()
+        if relation in _LINK_BY_RELATION
+    ]
+    links += [("See the rerun of its Job", change_id) for change_id in change.rerun_by]
+    return join_html(render_change_link("", change_id, label) for label, change_id in links)
 
 
 def _format_note(note: str, names: DisplayNames) -> str:
@@ -167,7 +218,7 @@ def render_change_history(
                 render_time_element(at, format_utc_time(at, now, "%H:%M:%S")),
                 f": {_LABEL_BY_EVENT.get(event, event.capitalize())}",
                 None if actor_id in own_ids else f" by {names.format_name(actor_id)}",
-                link_bracketed_changes(f" ({note})") if note and event != "join" else None,
+                link_bracketed_changes(f" ({note})") if note and event not in _EVENTS_WITHOUT_NOTE else None,
             )
         )
     return render_tag("ol", *rows) if rows else EMPTY_HTML

@@ -24,6 +24,7 @@ from interlock.core.text.wording import (
     truncate_words_with_ellipsis,
 )
 from interlock.surfaces.change_summary import describe_requested_action, summarize_impact
+from interlock.surfaces.change_words import describe_missing_signers
 from interlock.surfaces.http.pages.change_rights import Refusals
 from interlock.surfaces.http.pages.html import EMPTY_HTML, Html, join_html, render_tag
 from interlock.surfaces.http.pages.layout import render_demo_role_switch, render_section
@@ -58,8 +59,9 @@ class ChangePageView:
     service_absence: str = ""
     chat_page_url: str = ""
     """The same change in the chat service, if this is the approvals service."""
+    has_advice: bool = False
     original: Change | None = None
-    """The change that this one undoes or ends, if the viewer may read it."""
+    """The change that this one undoes or keeps, if the viewer may read it."""
     problem: InterlockError | None = None
     failed_route: str = ""
     entered_reason: str = ""
@@ -179,6 +181,7 @@ def _iter_decision_elements(change: Change, card: Card, view: ChangePageView) ->
     if view.external_decision_url:
         yield render_tag(
             "p",
+            f"{describe_missing_signers(change, view.site.names)} ".lstrip(),
             render_tag("a", "Decide this change", href=view.external_decision_url),
             _render_cancel_link(view),
         )
@@ -196,8 +199,13 @@ def _iter_decision_elements(change: Change, card: Card, view: ChangePageView) ->
     ]
     if "approve" not in view.working_buttons:
         explanation = _explain_missing_approval(change, view)
+        signers = describe_missing_signers(change, view.site.names)
         yield render_tag(
-            "p", explanation, " ", _render_sign_in_link(view, "approve"), _render_cancel_link(view)
+            "p",
+            f"{explanation} {signers}".strip(),
+            " ",
+            _render_sign_in_link(view, "approve"),
+            _render_cancel_link(view),
         )
         if view.site.is_demo:
             yield render_demo_role_switch(view.viewer_id, back=f"/changes/{quote(change.id)}")
@@ -220,7 +228,7 @@ def _explain_missing_approval(change: Change, view: ChangePageView) -> str:
     if refusal is None:
         return view.no_login_reason
     if any(decision.principal == view.viewer_id for decision in change.decisions):
-        return f"You have approved this: {change.note or 'it waits for others'}."
+        return "You have approved this."
     if view.viewer_id not in change.requesters or isinstance(refusal, Unauthenticated):
         return f"You cannot approve this now. {view.describe_error(refusal)}"
     if view.viewer_id in change.left_by:
@@ -268,16 +276,24 @@ def _render_way_to_form(view: ChangePageView, button: str) -> Html:
 
 
 def render_settle_form(change: Change, view: ChangePageView) -> Html:
-    """Render the form that records the result of an execution whose outcome is unknown."""
-    if change.state != "OUTCOME_UNKNOWN":
+    """Render the form that closes an unknown outcome, or a change that did not go back."""
+    if not change.awaits_settling:
         return EMPTY_HTML
-    explanation = (
-        "The executor was lost after it may have asked the server. Look at the object yourself, then say what you"
-        " found. It is not run again either way."
-    )
+    if change.state == "OUTCOME_UNKNOWN":
+        explanation = (
+            "The executor was lost after it may have asked the server. Look at the object yourself, then say what"
+            " you found. It is not run again either way."
+        )
+        yes_label, no_label = "It was applied", "It was not applied"
+    else:
+        explanation = (
+            "This stays open until it is undone, a later change sets its fields, or an approver settles it."
+            " Settling changes nothing in the cluster."
+        )
+        yes_label, no_label = "It stays as it is", "It is back already"
     buttons = (
-        render_submit_button("It was applied", "applied", "yes"),
-        render_submit_button("It was not applied", "applied", "no"),
+        render_submit_button(yes_label, "applied", "yes"),
+        render_submit_button(no_label, "applied", "no"),
     )
     form = _render_change_form(change, view, "settle", "What you found", *buttons)
     return render_section("Settle", render_tag("p", explanation), _render_way_to_form(view, "settle"), form)

@@ -11,6 +11,7 @@ from __future__ import annotations
 from collections.abc import Callable, Sequence
 from contextlib import suppress
 from dataclasses import replace
+from functools import partial
 from typing import TYPE_CHECKING
 from urllib.parse import quote
 
@@ -61,7 +62,7 @@ class ChangePages:
     """The HTML routes for changes. A service that cannot tell who may read a team note has no `list_notes`.
 
     `after_decision` gets the id of a change before its page is shown again. `chat_url` is the chat service's
-    address, if this is the approvals service.
+    address, if this is the approvals service. `has_advice` says whether that service has a second opinion.
     """
 
     def __init__(
@@ -76,8 +77,10 @@ class ChangePages:
         render_advice: Callable[[Principal, Change], Html] | None = None,
         load_present_state: Callable[[Sequence[Principal], Change], PresentState | None] = lambda *_: None,
         chat_url: str = "",
+        has_advice: Callable[[Change], bool] = lambda _: False,
     ) -> None:
         self._chat_url = chat_url.rstrip("/")
+        self._has_advice = has_advice
         self._halt_forms = HaltForms(backends, auth)
         self._load_present_state = load_present_state
         self._render_advice = render_advice
@@ -94,7 +97,7 @@ class ChangePages:
         routes.add_api_route("/changes", self.show_change_list, methods=["GET"])
         routes.add_api_route("/changes/{name}", self.show_change, methods=["GET"])
         routes.add_api_route("/changes/{name}/decisions", self.submit_decision, methods=["POST"])
-        routes.add_api_route("/changes/{name}/settle", self.settle_unknown_outcome, methods=["POST"])
+        routes.add_api_route("/changes/{name}/settle", self.settle_change, methods=["POST"])
         routes.add_api_route("/changes/{name}/review", self.review_night_approval, methods=["POST"])
         routes.add_api_route("/changes/{name}/revoke", self.revoke_change, methods=["POST"])
         self._halt_forms.add_routes(routes)
@@ -106,12 +109,13 @@ class ChangePages:
         site = personalize_site_navigation(caller, self._auth, self._site)
         if self._backends.change_client is None:
             return build_html_response(render_changes_disabled_page(site=site, viewer_id=caller.principal.id))
+        change_client = self._backends.require_change_client()
         page_html = render_change_list_page(
-            self._backends.require_change_client(),
+            change_client,
             caller.principal,
             ListFilter(request.query_params),
             site=site,
-            halt_section=self._halt_forms.render_halt_section(request, caller),
+            render_halt_section=partial(self._halt_forms.render_halt_section, request, caller, site.names),
             now=SystemClock().now(),
         )
         return build_html_response(page_html, headers=TIMES_SCRIPT_HEADERS)
@@ -137,8 +141,8 @@ class ChangePages:
 
         return self._handle_form_post(request, form, name, record_decision)
 
-    def settle_unknown_outcome(self, request: Request, form: PostedForm, name: str) -> Response:
-        """Record the result of an execution whose outcome is unknown."""
+    def settle_change(self, request: Request, form: PostedForm, name: str) -> Response:
+        """Close a change whose outcome is unknown, or that did not go back."""
 
         def record_execution_outcome(caller: Caller) -> None:
             self._verify_form_csrf_token(request, name, form, caller)
@@ -239,6 +243,7 @@ class ChangePages:
             else change_client.build_approval_page_url(change),
             service_absence="" if self._backends.workflow else change_client.describe_absent_service(),
             chat_page_url=self._chat_url + page_path if self._chat_url else "",
+            has_advice=self._has_advice(change),
             original=self._load_original(caller.principal, change),
             notes=tuple(self._list_notes([caller.principal], change)) if self._list_notes else (),
             finding=self._render_finding(caller.principal, change) if self._render_finding else None,
@@ -249,11 +254,11 @@ class ChangePages:
         )
 
     def _load_original(self, viewer: Principal, change: Change) -> Change | None:
-        original_id = change.args.get("change") if change.action == "end-change" else change.undoes
+        original_id = change.undoes
+        if change.keeps and change.earlier_request:
+            original_id = change.earlier_request.id
         with suppress(BadInput, NotFound, PolicyDenied):
-            return (
-                self._backends.require_change_client().get(viewer, str(original_id)) if original_id else None
-            )
+            return self._backends.require_change_client().get(viewer, original_id) if original_id else None
         return None
 
     def _handle_form_post(

@@ -4,8 +4,8 @@ import random
 
 import pytest
 
+from interlock.approvals.record.view import build_change_view
 from interlock.core.errors import BadInput, InterlockError, PolicyDenied
-from interlock.surfaces.change_words import describe_change_state, format_undo_title, get_state_label
 from tests.support.gate.night import activate_signed_bundle
 from tests.support.gate.sqlite_only import on_each_store, store_kind  # noqa: F401 - a fixture
 
@@ -102,6 +102,6 @@ def test_only_the_exact_undo_is_linked_with_its_change_over_any_route(world):
     original, undo = client.get(ana, change.id), client.get(ana, undo.id)
     assert (original.undone_by, original.redone_by, undo.undone_by) == ("", redo.id, redo.id)
     assert not original.can_request_undo and client.get(ana, redo.id).can_request_undo
-    assert get_state_label(original) == "Applied"
-    assert describe_change_state(original) == "taken back, and then made again"
-    assert format_undo_title(redo, undo).startswith("Undo of the undo of “scale")
+    assert build_change_view(original).label == "Applied"
+    assert build_change_view(original).explanation == "It was taken back, and then made again."
+    assert build_change_view(redo).title.startswith("undo of the undo “scale")

@@ -94,12 +94,16 @@ def run_server(app, settings):
 
 
 @contextmanager
-def serve_split(folder, *, oidc=None, ports=None, **extra_sections):
-    """`oidc` and `ports` are for another provider than the fake one, and name the chat first."""
+def serve_split(folder, *, oidc=None, ports=None, kube=None, clock=None, **extra_sections):
+    """`oidc` and `ports` are for another provider than the fake one, and name the chat first.
+
+    `kube` is another running cluster, and `clock` that of the approvals service.
+    """
     chat_port, approvals_port = ports or (free_port(), free_port())
     chat_url, approvals_url = f"http://localhost:{chat_port}", f"http://127.0.0.1:{approvals_port}"
     with ExitStack() as stack:
-        provider, kube = stack.enter_context(Provider()), stack.enter_context(changing_kube())
+        provider = stack.enter_context(Provider())
+        kube = kube or stack.enter_context(changing_kube())
         split = SplitInstallation(chat_url, approvals_url, provider, kube)
         fake_oidc = {"issuer": provider.issuer, "audience": "interlock", "client_id": "interlock"}
         chat_oidc, approvals_oidc = oidc or (fake_oidc, fake_oidc)
@@ -141,12 +145,12 @@ def serve_split(folder, *, oidc=None, ports=None, **extra_sections):
         approvals_settings = ServeSettings(
             port=approvals_port, public_url=approvals_url, session_key=key_file, advice_url=chat_url
         )
-        _start_approvals(split, Settings(shared_sections), approvals_settings, folder)
+        _start_approvals(split, Settings(shared_sections), approvals_settings, folder, clock or SystemClock())
         yield split
 
 
-def _start_approvals(split, settings, serve_settings, folder):
-    store, clock = split.runtime.store, SystemClock()
+def _start_approvals(split, settings, serve_settings, folder, clock):
+    store = split.runtime.store
     audit = AuditLog(store, clock)
     split.approvals = open_approval_services(
         settings, store=store, audit=audit, clock=clock, redactor=Redactor(), relations_factory=ClusterRelations,

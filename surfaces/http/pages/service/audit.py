@@ -13,12 +13,12 @@ from urllib.parse import quote
 
 from pydantic import JsonValue
 
+from interlock.approvals.record.relations import SCHEDULE_SURFACE
 from interlock.core.audit import Record, Verification
 from interlock.core.audit.search import SearchWord
 from interlock.core.clock import parse_time
 from interlock.core.identity.display_names import DisplayNames
 from interlock.core.text.wording import format_count, shorten_with_ellipsis
-from interlock.surfaces.change_summary import REQUEST_WORDING
 from interlock.surfaces.http.pages.filters import ListFilter
 from interlock.surfaces.http.pages.html import Html, render_tag
 from interlock.surfaces.http.pages.layout import render_error_alert
@@ -43,6 +43,8 @@ _LABEL_BY_KIND = {
     "change.leave": "left a request",
     "change.cancel": "stopped a running change",
     "change.intend": "was about to write a change",
+    "change.end": "recorded news of a change's end",
+    "change.settle": "settled a change that did not go back",
     "change.step": "recorded a step of a change",
     "change.revoke": "revoked a change",
     "change.expire": "marked a change as expired",
@@ -78,6 +80,7 @@ _LABEL_BY_KIND = {
     "upstream.fetched": "asked for an upstream package",
 }
 _JOINING_LABEL = "asked for the same as an open request"
+_SCHEDULED_LABEL = "a change reached its end, and its return started by itself"
 _AUTOMATIC_LABEL = "had an automatic question run with their rights"
 _ACTOR_FIELDS = ("principal", "by", "approver", "requesters")
 _HIDDEN_FIELD_PREFIXES = (
@@ -132,7 +135,7 @@ def build_search_word(word: str, name_by_pseudonym: Mapping[str, str]) -> Search
         ":null": "none",
         '"question.answered"': f"{_AUTOMATIC_LABEL} {PRIVATE_NOTE} {EXPIRED_NOTE}",
         '"change":': " ".join(
-            [REQUEST_WORDING, CHANGE_FIELD_WORDING, _JOINING_LABEL, *name_by_pseudonym.values()]
+            [CHANGE_FIELD_WORDING, _JOINING_LABEL, _SCHEDULED_LABEL, *name_by_pseudonym.values()]
         ),
     }
     texts = [text for text, shown_text in shown_text_by_stored_text.items() if part in shown_text.casefold()]
@@ -146,6 +149,8 @@ def describe_record(record: Record, names: DisplayNames) -> tuple[str, str]:
     label = _LABEL_BY_KIND.get(record.kind, record.kind.replace(".", ": "))
     if record.kind == "question.answered" and record.body.get("automatic"):
         label = _AUTOMATIC_LABEL
+    if _is_scheduled_request(record):
+        label = _SCHEDULED_LABEL
     if record.kind == "change.revoke" and "joined" in record.body:
         return _JOINING_LABEL, _format_record_details({"request": record.body.get("request")})
     return label, names.replace_ids(_format_record_details(record.body))
@@ -262,7 +267,13 @@ def _format_tool_args(args: dict[str, JsonValue]) -> str:
     )
 
 
+def _is_scheduled_request(record: Record) -> bool:
+    return record.kind == "change.request" and record.body.get("surface") == SCHEDULE_SURFACE
+
+
 def list_record_actors(record: Record) -> list[str]:
+    if _is_scheduled_request(record):  # It names the requesters of the change that ends.
+        return []
     actors = next((record.body[name] for name in _ACTOR_FIELDS if record.body.get(name)), "")
     return [str(actor) for actor in (actors if isinstance(actors, list) else [actors]) if actor]
 

@@ -20,6 +20,7 @@ from interlock.core.audit.formats import convert_reason_to_json, convert_record_
 from interlock.core.audit.search import AuditSelection, find_audit_records
 from interlock.core.formats.json_view import iter_json_strings
 from interlock.surfaces.http.pages.service.audit import describe_record, list_record_actors
+from interlock.surfaces.http.pages.service.audit_changes import UNCOVERED_REASON
 from interlock.surfaces.http.pages.service.audit_reader import AuditReader
 from interlock.surfaces.result_tables import format_csv_row
 
@@ -68,7 +69,8 @@ def _iter_csv_lines(audit_reader: AuditReader, extract: str) -> Iterator[str]:
     for _, record in audit_reader.iter_records(is_oldest_first=True):
         actors = list_record_actors(record)
         action, details = describe_record(record, names)
-        reason = record.reason.text if record.reason else str(record.body.get("note", ""))
+        plain_reason = record.body.get(UNCOVERED_REASON) or record.body.get("note", "")
+        reason = record.reason.text if record.reason else str(plain_reason)
         person_cells = (names.format_names(actors), " ".join(actors))
         change_cells = (str(record.body.get("change", "")), names.replace_ids(reason))
         cells = (record.seq, record.at, record.kind, *person_cells, action, *change_cells, details)

@@ -158,9 +158,8 @@ class ServicePages:
             },
         )
         if list_filter.is_active and not records:
-            return search_form + list_filter.render_no_match_note(
-                AUDIT_NAV.path, "records", names.format_name
-            )
+            note = list_filter.render_no_match_note(AUDIT_NAV.path, "records", names.format_name)
+            return join_html([verification, search_form, note])
         rows = render_audit_records(records, names, SystemClock().now(), reader_id)
         return join_html([verification, search_form, _render_audit_actions(audit_reader), rows, page_links])
 
@@ -197,7 +196,13 @@ def _render_audit_actions(audit_reader: AuditReader) -> Html:
         for format, label in (("csv", "CSV"), ("jsonl", "JSON lines"))
     )
     button = render_tag("button", "Verify the whole audit log", type="submit", name="verify", value="true")
-    return render_tag("form", button, *links, method="get", action=AUDIT_NAV.path, class_="onward")
+    search_fields = (
+        render_tag("input", type="hidden", name=name, value=value)
+        for name, value in list_filter.criteria.items()
+    )
+    return render_tag(
+        "form", *search_fields, button, *links, method="get", action=AUDIT_NAV.path, class_="onward"
+    )
 
 
 def _iter_page_chunks(frame: str, render_content: Callable[[], Html]) -> Generator[str]:

@@ -101,7 +101,9 @@ def test_a_proposal_closes_if_its_new_pods_need_more_approvers(gate):
 @pytest.mark.parametrize("action", ["pull-request", "end-change"])
 def test_every_proposal_is_loaded_but_a_pull_request_and_a_return_cost_no_read(action):
     def list_rows(_states, limit=1000):
-        return [SimpleNamespace(id=str(number), cluster="prod", requested_at=START) for number in range(1001)][:limit]
+        return [
+            SimpleNamespace(id=str(number), cluster="prod", requested_at=START) for number in range(1001)
+        ][:limit]
 
     def load_proposal(row):
         loaded_ids.append(row.id)
