@@ -221,6 +221,8 @@ def _select_end_status(change: Change, ending: Ending) -> Status:
 def _format_qualifier(change: Change, status: Status, format_name: NameFormatter) -> str:
     if status == "needs_approval":
         return format_approval_count(change, ", {}")
+    if status == "failed" and change.cause == "not_working":
+        return ": made and not working"  # The label alone would hide that the change is in place.
     if status == "ended_early":
         return f" by {format_name(change.ended_by)}"
     if status == "settled" and change.ending and change.ending.settlement:

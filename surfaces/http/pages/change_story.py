@@ -11,7 +11,6 @@ from pydantic import JsonValue
 
 from interlock.approvals.record.changes import Change
 from interlock.approvals.record.view import ChangeView, build_change_view
-from interlock.approvals.sequences.request_steps import list_request_steps
 from interlock.core.clock import SystemClock, parse_time
 from interlock.core.identity.display_names import DisplayNames
 from interlock.surfaces.change_differences import word_card_differences
@@ -26,7 +25,6 @@ from interlock.surfaces.http.pages.layout import link_bracketed_changes, render_
 from interlock.surfaces.http.pages.times import format_utc_time, render_time_element
 
 _RULE_PATTERN = re.compile(r" \(rule: [\w.-]+\)")
-_JOB_ACTIONS = ("cronjob-run", "rerun-job", "run-task")
 _LABEL_BY_EVENT = {
     "request": "Requested",
     "propose": "Previewed",
@@ -107,12 +105,10 @@ def _render_standing(view: ChangeView, deadline: Child) -> Html:
 
 
 def _has_telling_note(change: Change) -> bool:
-    """The view counts the approvals, and says that a write succeeded. The note of a Job says how it ended."""
+    """The view counts the approvals, and says how a plain write or a keep went."""
     if change.state == "PROPOSED":
         return change.approvers is None
-    if change.state == "SUCCEEDED" and change.outcome and change.outcome.verified:
-        return any(action in _JOB_ACTIONS for action, _ in list_request_steps(change.action, change.args))
-    return True
+    return change.cause not in ("applied", "not_working") and not (change.keeps and change.outcome)
 
 
 def _render_later_changes(change: Change) -> Html:

@@ -13,10 +13,10 @@ from interlock.approvals.contract.model import WriteIntent
 from interlock.approvals.contract.verification import verify_change_effect
 from interlock.approvals.record.change_text import render_change_text
 from interlock.approvals.record.changes import Change
+from interlock.approvals.record.view import build_change_view
 from interlock.approvals.registry import find_action
 from interlock.core.clusters.object_diff import PROPOSAL_ANNOTATION
 from interlock.core.messaging.outbox import Outbox
-from interlock.surfaces.change_words import describe_change_state
 from interlock.surfaces.cli.changes import format_change_details
 from interlock.surfaces.slack.changes import build_change_message
 from tests.support.gate.runs import WEB, Waiting, ripen
@@ -135,7 +135,7 @@ def test_every_surface_says_that_it_is_not_working_and_offers_the_undo(world: Wo
     for text in texts:
         assert "made and not working" in text and "OOMKilled" in text
         assert "to undo: interlock request scale" in text and "replicas=3" in text
-    assert describe_change_state(change) == "made and not working"
+    assert build_change_view(change).standing == "Failed: made and not working"
     assert "web" not in json.dumps(build_change_message(change, "", hidden=True))
 
 

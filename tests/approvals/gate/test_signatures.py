@@ -23,6 +23,7 @@ from interlock.approvals.gate.proposal import (
 from interlock.approvals.pull_requests.repositories import PullRequest
 from interlock.approvals.record.cap_delay import CapDelay
 from interlock.approvals.record.card import Card
+from interlock.approvals.record.change_text import render_change_text
 from interlock.approvals.record.changes import (
     HIDDEN_REASON_NOTICE,
     Change,
@@ -425,13 +426,13 @@ def test_the_text_of_a_change_that_changed_nothing_ends_with_its_next_step(
 ):
     change = change_of(state=state, note="", card=None, outcome=outcome)
     heading = f"chg-1 is {state}: scale deployments.apps shop/web in prod"
-    assert change.render_text(decision_url) == f"{heading}\n{next_step}"
+    assert render_change_text(change, decision_url) == f"{heading}\n{next_step}"
 
 
 def test_the_text_of_an_executed_change_has_its_note_card_outcome_and_follow_up() -> None:
     follow_up = build_follow_up("applied")
     change = change_of(state="FAILED", note="timed out", outcome=UNVERIFIED_OUTCOME, follow_up=follow_up)
-    assert change.render_text("").splitlines() == [
+    assert render_change_text(change, "").splitlines() == [
         "chg-1 is FAILED: scale deployments.apps shop/web in prod",
         "timed out",
         *CARD.render_text().splitlines(),
@@ -442,9 +443,9 @@ def test_the_text_of_an_executed_change_has_its_note_card_outcome_and_follow_up(
 
 
 def test_the_commands_in_the_text_of_a_demo_change_stay_in_the_demo() -> None:
-    open_text = change_of(outcome=None).render_text("", is_demo=True)
+    open_text = render_change_text(change_of(outcome=None), "", is_demo=True)
     assert open_text.endswith("\npeople decide at interlock show --demo chg-1")
-    failed_text = change_of(state="FAILED", outcome=UNVERIFIED_OUTCOME).render_text("", is_demo=True)
+    failed_text = render_change_text(change_of(state="FAILED", outcome=UNVERIFIED_OUTCOME), "", is_demo=True)
     assert "\nto undo: interlock request --demo scale " in failed_text
 
 
@@ -491,7 +492,7 @@ def test_no_undo_is_shown_once_the_symptom_is_gone_or_the_change_is_replaced(fie
     is_undo_current = not fields
     assert change.should_offer_undo is is_undo_current
     assert (UNDO_LINE in change.format_outcome_lines()) is is_undo_current
-    assert (UNDO_LINE in change.render_text("")) is is_undo_current
+    assert (UNDO_LINE in render_change_text(change, "")) is is_undo_current
 
 
 def test_a_request_matches_its_change_apart_from_what_requesting_adds():
@@ -510,7 +511,7 @@ def test_a_night_approval_is_shown_and_awaits_review_until_it_has_one():
     approval = NightApproval("chg-1", "ana", "", at=NOW, review_due_at=NOW)
     review = NightReview(principal="ben", verdict="agree", reason="it was right", at=NOW)
     change = change_of(night_approval=approval)
-    assert approval.format_status() in change.render_text("")
+    assert approval.format_status() in render_change_text(change, "")
     assert change.to_json()["night_approval"] == approval.to_json()
     assert change.awaits_review
     assert not change_of(night_approval=replace(approval, review=review)).awaits_review
@@ -524,7 +525,7 @@ def test_a_waiting_change_shows_what_holds_it_up():
         cap_delay=CapDelay(starts_at=NOW, text="cap calm"),
     )
     notices = "\nToo few can approve.\nNo owner can approve.\nEven if approved, it must wait: cap calm.\n"
-    assert notices in change.render_text("")
+    assert notices in render_change_text(change, "")
     assert replace(change, state="APPROVED").format_cap_warning() == ""
     assert change.to_json() == change_of().to_json() | {
         "approvers": {"known_ids": ["cho"], "may_have_more": False, "shortage": "Too few can approve."},
@@ -538,7 +539,9 @@ def test_a_waiting_change_shows_what_holds_it_up():
 )
 def test_a_task_that_changed_nothing_still_shows_its_output(output, last_line):
     outcome = Outcome(changed=False, verified=False, evidence=output)
-    assert change_of(state="FAILED", action="run-task", outcome=outcome).render_text("").endswith(last_line)
+    assert render_change_text(change_of(state="FAILED", action="run-task", outcome=outcome), "").endswith(
+        last_line
+    )
 
 
 def test_a_hidden_reason_is_marked_as_hidden():
@@ -549,7 +552,10 @@ def test_a_hidden_reason_is_marked_as_hidden():
 
 def test_a_change_is_neither_held_nor_stopped_unless_it_says_so():
     assert change_of().is_held is False
-    assert change_of(state="FAILED", stopped_by="ben").render_text("").splitlines()[1] == "stopped by ben"
+    assert (
+        render_change_text(change_of(state="FAILED", stopped_by="ben"), "").splitlines()[1]
+        == "stopped by ben"
+    )
 
 
 @pytest.mark.parametrize(
@@ -629,7 +635,7 @@ def test_an_end_stands_in_for_the_undo_until_it_is_skipped_or_kept(state):
 
 def test_a_change_shows_its_end():
     change = change_of(ending=Ending(at=NOW))
-    assert change.render_text("").endswith("It goes back by itself at 2026-11-23 12:00 UTC.")
+    assert render_change_text(change, "").endswith("It goes back by itself at 2026-11-23 12:00 UTC.")
     assert change.to_json()["ending"]["at"] == "2026-11-23T12:00:00Z"
 
 
