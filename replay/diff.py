@@ -16,7 +16,7 @@ from typing import Literal
 from pydantic import JsonValue
 
 from interlock.core.clusters.object_diff import TextChange, diff_flattened_fields
-from interlock.core.clusters.objects import KubeObject, ObjectRef, build_ref, flatten_document
+from interlock.core.clusters.objects import KubeObject, ObjectRef, build_ref, iter_object_fields
 from interlock.replay.files.dump import CLUSTER_SCOPE, Dump, ResourceKey
 from interlock.replay.kinds import Kind
 
@@ -197,8 +197,7 @@ def _flatten_document_fields(document: Mapping[str, JsonValue]) -> dict[str, str
     """
     path_counts: Counter[str] = Counter()
     fields: dict[str, str] = {}
-    for line in flatten_document(document, skipped_paths=IGNORED_FIELDS):
-        path, _, value = line.partition(": ")
+    for path, value in iter_object_fields(document, skipped_paths=IGNORED_FIELDS):
         path_counts[path] += 1
         fields[path if path_counts[path] == 1 else f"{path}#{path_counts[path]}"] = value
     return fields

@@ -77,7 +77,7 @@ def parse_label_selector(text: str) -> tuple[Requirement, ...]:
     return _LabelSelectorParser(text).parse_requirements()
 
 
-def matches_label_selector(requirements: tuple[Requirement, ...], labels: Mapping[str, str] | None) -> bool:
+def meets_label_requirements(requirements: tuple[Requirement, ...], labels: Mapping[str, str] | None) -> bool:
     """Return whether the labels meet every requirement."""
     return all(requirement.matches_labels(labels or {}) for requirement in requirements)
 

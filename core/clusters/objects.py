@@ -10,6 +10,10 @@ from typing import Any
 
 from pydantic import JsonValue
 
+from interlock.core.formats.document_fields import (
+    format_field_value,
+    iter_document_fields,
+)
 from interlock.core.formats.json_view import JsonView
 
 
@@ -135,33 +139,26 @@ def get_owning_workload_name(kube_object: KubeObject) -> str:
 def flatten_document(
     document: Mapping[str, JsonValue], *, skipped_paths: frozenset[str] = frozenset()
 ) -> Iterator[str]:
-    """Yield a `path: value` line for each field of a document, except those at or below `skipped_paths`.
+    """Yield a `path: value` line for each field that `iter_object_fields` yields."""
+    for path, text in iter_object_fields(document, skipped_paths=skipped_paths):
+        yield f"{path}: {text}"
 
-    A list entry is keyed by its `name` or `type` if it has one, and otherwise by its index. An empty list
-    yields no line.
+
+def iter_object_fields(
+    document: Mapping[str, JsonValue], *, skipped_paths: frozenset[str] = frozenset()
+) -> Iterator[tuple[str, str]]:
+    """Yield the path and the text of each field, except empty lists and those at or below `skipped_paths`.
+
+    A list entry is keyed by its `name` or `type` if it has one, and otherwise by its index.
     """
-    yield from _iter_flattened_lines("", dict(document), skipped_paths)
+    fields = iter_document_fields(
+        dict(document), list_entry_keys=_list_entry_keys, skipped_paths=skipped_paths
+    )
+    return ((path, format_field_value(value)) for path, value in fields if value != [])
 
 
-def _iter_flattened_lines(path: str, value: JsonValue, skipped_paths: frozenset[str]) -> Iterator[str]:
-    if path in skipped_paths:
-        return
-    if isinstance(value, dict):
-        if not value:
-            yield f"{path}: {{}}"
-        for key, child in value.items():
-            yield from _iter_flattened_lines(f"{path}.{key}" if path else key, child, skipped_paths)
-    elif isinstance(value, list):
-        for index, child in enumerate(value):
-            yield from _iter_flattened_lines(
-                f"{path}[{_get_list_entry_key(child, index)}]", child, skipped_paths
-            )
-    elif value is None:
-        yield f"{path}: null"
-    elif isinstance(value, bool):
-        yield f"{path}: {str(value).lower()}"
-    else:
-        yield f"{path}: {value}"
+def _list_entry_keys(entries: list[JsonValue]) -> list[str]:
+    return [_get_list_entry_key(entry, index) for index, entry in enumerate(entries)]
 
 
 def _get_list_entry_key(element: JsonValue, index: int) -> str:

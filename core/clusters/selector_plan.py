@@ -18,7 +18,7 @@ from pydantic import JsonValue
 from interlock.core.clusters.field_requirements import FieldRequirement, parse_field_requirements
 from interlock.core.clusters.label_requirements import (
     Requirement,
-    matches_label_selector,
+    meets_label_requirements,
     parse_label_selector,
 )
 from interlock.core.clusters.objects import KubeObject
@@ -60,7 +60,7 @@ class SelectorPlan:
     field_tests: tuple[FieldTest, ...]
 
     def matches_labels(self, redacted_object: KubeObject) -> bool:
-        return matches_label_selector(self.label_requirements, redacted_object.labels)
+        return meets_label_requirements(self.label_requirements, redacted_object.labels)
 
     def list_warnings(self, redacted_objects: Sequence[KubeObject]) -> tuple[str, ...]:
         """Name the labels for which `>` or `<` met a hidden value, so that no match is not taken as proof."""
@@ -70,7 +70,8 @@ class SelectorPlan:
             f"hidden values of the label {key} were not compared"
             for key in dict.fromkeys(comparison.key for comparison in comparisons)
             if any(
-                "<" in candidate.labels.get(key, "") and matches_label_selector(other_terms, candidate.labels)
+                "<" in candidate.labels.get(key, "")
+                and meets_label_requirements(other_terms, candidate.labels)
                 for candidate in redacted_objects
             )
         )

@@ -12,7 +12,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import Any
 
-from interlock.core.clusters.label_requirements import matches_label_selector
+from interlock.core.clusters.label_requirements import meets_label_requirements
 from interlock.replay.files.objects import ObjectList
 from interlock.replay.kinds import Kind
 from interlock.replay.kube_api.fields import matches_field_selector, parse_field_selector
@@ -45,7 +45,7 @@ def select_list_page(
     metadata: Json = {"resourceVersion": str(objects.resource_version)}
     for index in range(start_index, len(objects.keys)):
         obj = objects.items[index]
-        if not matches_label_selector(
+        if not meets_label_requirements(
             label_requirements, obj["metadata"].get("labels")
         ) or not matches_field_selector(field_requirements, obj):
             continue

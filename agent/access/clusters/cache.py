@@ -19,7 +19,7 @@ from dataclasses import dataclass
 from typing import Any
 
 from interlock.core.cancellation import raise_if_stopped
-from interlock.core.clusters.label_requirements import Requirement, matches_label_selector
+from interlock.core.clusters.label_requirements import Requirement, meets_label_requirements
 from interlock.core.clusters.objects import SharedDocument
 from interlock.core.clusters.reader import MENTIONS_PARAM
 from interlock.core.clusters.tables import METADATA_MEDIA_TYPE
@@ -175,7 +175,7 @@ class _Selection:
         if not all(text in document for text in self.required_texts):
             return False
         raw_object = parse_large_json(document)
-        return matches_field_selector(self.content_terms, raw_object) and matches_label_selector(
+        return matches_field_selector(self.content_terms, raw_object) and meets_label_requirements(
             self.label_requirements, raw_object["metadata"].get("labels")
         )
 

@@ -8,7 +8,7 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from interlock.core.clusters.label_requirements import matches_label_selector
+from interlock.core.clusters.label_requirements import meets_label_requirements
 from interlock.replay.kube_api.labels import parse_label_selector
 from interlock.replay.kube_api.statuses import Failure
 
@@ -41,12 +41,12 @@ LABELS = {"app": "web", "tier": "front", "n": "7", "example.com/x": ""}
     ],
 )
 def test_a_selector_matches_as_the_server_matches(selector: str, matches: bool) -> None:
-    assert matches_label_selector(parse_label_selector(selector), LABELS) is matches
+    assert meets_label_requirements(parse_label_selector(selector), LABELS) is matches
 
 
 def test_an_object_without_labels_is_matched_by_absence_only() -> None:
-    assert matches_label_selector(parse_label_selector("!a,b!=c"), None)
-    assert not matches_label_selector(parse_label_selector("a"), None)
+    assert meets_label_requirements(parse_label_selector("!a,b!=c"), None)
+    assert not meets_label_requirements(parse_label_selector("a"), None)
 
 
 @pytest.mark.parametrize(
@@ -98,7 +98,7 @@ def test_keys_and_values_are_checked_as_labels_are(selector: str, message: str) 
 @given(st.text(alphabet="ab,=!()<> in-/", max_size=24))
 def test_any_text_is_either_a_selector_or_a_bad_request(text: str) -> None:
     with contextlib.suppress(Failure):
-        matches_label_selector(parse_label_selector(text), LABELS)
+        meets_label_requirements(parse_label_selector(text), LABELS)
 
 
 NAME = st.from_regex(r"[a-z]([a-z0-9.-]{0,6}[a-z0-9])?", fullmatch=True).filter(
@@ -109,7 +109,7 @@ NAME = st.from_regex(r"[a-z]([a-z0-9.-]{0,6}[a-z0-9])?", fullmatch=True).filter(
 @settings(deadline=None)
 @given(st.dictionaries(NAME, NAME, max_size=4), NAME, NAME)
 def test_equality_and_its_negation_split_all_objects(labels: dict[str, str], key: str, value: str) -> None:
-    equal = matches_label_selector(parse_label_selector(f"{key}={value}"), labels)
+    equal = meets_label_requirements(parse_label_selector(f"{key}={value}"), labels)
     assert equal == (labels.get(key) == value)
-    assert equal != matches_label_selector(parse_label_selector(f"{key}!={value}"), labels)
-    assert equal == matches_label_selector(parse_label_selector(f"{key} in ({value})"), labels)
+    assert equal != meets_label_requirements(parse_label_selector(f"{key}!={value}"), labels)
+    assert equal == meets_label_requirements(parse_label_selector(f"{key} in ({value})"), labels)

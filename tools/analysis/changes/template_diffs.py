@@ -12,12 +12,16 @@ redaction markers are kept. Values that only look like secrets are left to the r
 from __future__ import annotations
 
 import re
-from collections import Counter
-from collections.abc import Iterator, Mapping
+from collections.abc import Mapping
 
 from pydantic import JsonValue
 
 from interlock.core.clusters.object_diff import TextChange, diff_flattened_fields
+from interlock.core.formats.document_fields import (
+    format_field_value,
+    iter_document_fields,
+    list_entry_indexes,
+)
 from interlock.core.redaction.names import SecretLikelihood, rate_secret_likelihood
 from interlock.core.redaction.secret_values import should_redact_value
 from interlock.core.text.linear_regex import compile_linear
@@ -48,8 +52,8 @@ def diff_pod_templates(old: Mapping[str, JsonValue], new: Mapping[str, JsonValue
     variable or annotation is hidden if its name suggests a secret.
     """
     old_values, new_values = (
-        dict(_flatten_to_path_value_pairs("", dict(old))),
-        dict(_flatten_to_path_value_pairs("", dict(new))),
+        _map_field_texts(old),
+        _map_field_texts(new),
     )
     changes = diff_flattened_fields(old_values, new_values)
     paths = [change.path for change in changes]
@@ -101,39 +105,19 @@ def _should_mask_value(value: str, likelihood: SecretLikelihood) -> bool:
     )
 
 
-def _flatten_to_path_value_pairs(path: str, value: JsonValue) -> Iterator[tuple[str, str]]:
-    if path in _IGNORED_PATHS:
-        return
-    if isinstance(value, dict):
-        # Keep empty mappings: `emptyDir: {}` has a meaning, and an empty `resources` or `labels` must not be
-        # lost either.
-        if not value and path:
-            yield path, "{}"
-        for key, child in value.items():
-            yield from _flatten_to_path_value_pairs(f"{path}.{key}" if path else key, child)
-    elif isinstance(value, list):
-        for key, element in _pair_list_items_with_keys(value):
-            yield from _flatten_to_path_value_pairs(f"{path}[{key}]", element)
-    elif value is not None:
-        yield path, str(value).lower() if isinstance(value, bool) else str(value)
+def _map_field_texts(template: Mapping[str, JsonValue]) -> dict[str, str]:
+    fields = iter_document_fields(
+        dict(template), list_entry_keys=_list_entry_keys, skipped_paths=_IGNORED_PATHS
+    )
+    # Empty mappings stay, because `emptyDir: {}` has a meaning.
+    return {path: format_field_value(value) for path, value in fields if path and value not in (None, [])}
 
 
-def _pair_list_items_with_keys(items: list[JsonValue]) -> Iterator[tuple[str, JsonValue]]:
-    keys = _find_unique_list_keys(items)
-    for index, item in enumerate(items):
-        yield keys[index] if keys else str(index), item
-
-
-def _find_unique_list_keys(items: list[JsonValue]) -> list[str] | None:
-    """Return each entry's value of the first key field that is unique across the list.
-
-    Return None if the entries can be identified only by index.
-    """
+def _list_entry_keys(items: list[JsonValue]) -> list[str]:
+    """Return each entry's value of the first key field that is unique across the list, or else its index."""
     entries = [item for item in items if isinstance(item, dict)]
-    if len(entries) != len(items):
-        return None
     for key in _LIST_KEY_FIELDS:
         names = [str(entry.get(key, "")) for entry in entries]
-        if all(names) and max(Counter(names).values(), default=0) == 1:
+        if all(names) and len(set(names)) == len(items):
             return names
-    return None
+    return list_entry_indexes(items)

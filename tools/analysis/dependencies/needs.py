@@ -6,6 +6,7 @@ from collections.abc import Collection, Iterator
 
 from interlock.core.clusters.objects import ObjectRef, build_ref
 from interlock.core.clusters.pod_template import get_pod_spec, get_pod_template, list_pod_spec_references
+from interlock.core.clusters.selectors import matches_label_selector
 from interlock.tools.analysis.dependencies.graph import DependencyGraph
 
 _AUTOSCALERS = "horizontalpodautoscalers.autoscaling"
@@ -45,5 +46,5 @@ def _iter_configuration(graph: DependencyGraph, ref: ObjectRef) -> Iterator[Obje
             yield build_ref(autoscaler)
     labels = get_pod_template(workload).get_string_map("metadata", "labels")
     for policy in graph.inventory.list_objects("networkpolicies.networking.k8s.io", ref.namespace):
-        if policy.get_string_map("spec", "podSelector", "matchLabels").items() <= labels.items():
+        if matches_label_selector(policy.get_child("spec", "podSelector"), labels):
             yield build_ref(policy)

@@ -5,7 +5,6 @@ The structured content and the text are read. Any other content is only reported
 
 from __future__ import annotations
 
-import json
 from collections import Counter
 from collections.abc import Iterator
 from dataclasses import dataclass
@@ -13,6 +12,10 @@ from typing import TYPE_CHECKING
 
 from pydantic import JsonValue
 
+from interlock.core.formats.document_fields import (
+    format_field_value,
+    iter_document_fields,
+)
 from interlock.core.formats.json_view import parse_json_or_none
 
 if TYPE_CHECKING:
@@ -53,7 +56,7 @@ def parse_tool_result(result: CallToolResult) -> RemoteAnswer:
 def render_answer_text(data: JsonValue) -> str:
     """Render the structured content as one `path: value` line for each value, followed by the unchanged text."""
     content = data if isinstance(data, dict) else {}
-    lines = [*_flatten_json_to_lines("", content["structured"])] if "structured" in content else []
+    lines = [*_iter_field_lines(content["structured"])] if "structured" in content else []
     text = content.get("text")
     return "\n".join([*lines, *([text] if isinstance(text, str) else [])]) or "(the answer is empty)"
 
@@ -91,13 +94,7 @@ def _is_duplicate_of_structured(text: str, structured: object) -> bool:
     return parse_json_or_none(text) == structured
 
 
-def _flatten_json_to_lines(path: str, value: JsonValue) -> Iterator[str]:
-    if isinstance(value, dict) and value:
-        for key, child in value.items():
-            yield from _flatten_json_to_lines(f"{path}.{key}" if path else key, child)
-    elif isinstance(value, list) and value:
-        for index, child in enumerate(value):
-            yield from _flatten_json_to_lines(f"{path}[{index}]", child)
-    else:
-        text = value if isinstance(value, str) else json.dumps(value)
+def _iter_field_lines(document: JsonValue) -> Iterator[str]:
+    for path, value in iter_document_fields(document):
+        text = format_field_value(value)
         yield f"{path}: {text}" if path else text

@@ -231,6 +231,7 @@ def test_a_step_is_known_by_how_far_it_is(
         "change.step",
         {"change": "chg-1", "step": "cordon", "state": "started", "note": ""},
     )
+    started_at = clock.now()
     clock.pass_by(seconds=5)
     journal.record_step_state("cordon", "done", "cordoned")
     journal.record_step_state("evict shop/web-1 u1", "started", "")
@@ -244,7 +245,7 @@ def test_a_step_is_known_by_how_far_it_is(
     with change_store.store.read() as connection:
         found = connection.execute(select(change_step).where(change_step.c.change == "chg-1")).all()
     assert [(row.key, row.state, row.note, row.at) for row in found] == [
-        ("cordon", "done", "cordoned", format_stored_time(clock.now())),
+        ("cordon", "done", "cordoned", format_stored_time(started_at)),
         ("evict shop/web-1 u1", "started", "", format_stored_time(clock.now())),
     ]
 

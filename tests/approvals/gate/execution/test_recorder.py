@@ -118,7 +118,7 @@ def test_a_run_that_changed_nothing_has_no_evidence_and_no_way_back(
         )
         == "FAILED"
     )
-    nothing = {"changed": False, "verified": False, "evidence": "", "inverse": None}
+    nothing = {"changed": False, "verified": False, "evidence": "", "inverse": None, "cause": "other"}
     assert (row(change_store).outcome, told(change_store)) == (nothing, "refused")
 
 
@@ -214,7 +214,13 @@ def test_what_somebody_left_behind_fails_only_while_nobody_took_it_up(
     assert endings.resolve_unknown_outcome_as_failed("chg-1", end) == 1
     kept = row(change_store)
     assert kept.state == "FAILED" and kept.note.startswith("it never arrived; ")
-    assert kept.outcome == {"changed": False, "verified": False, "evidence": "unread", "inverse": None}
+    assert kept.outcome == {
+        "changed": False,
+        "verified": False,
+        "evidence": "unread",
+        "inverse": None,
+        "cause": "other",
+    }
     assert "hunter2" not in kept.note and newest(change_store)["changed"] is False
     assert mover(change_store) == "me"
 
@@ -261,7 +267,13 @@ def test_a_dead_executors_claim_is_left_alone_until_it_lapses(
     assert endings.recover_expired_claim("chg-1") == 1
     kept = row(change_store)
     assert (kept.state, kept.note) == ("FAILED", "its executor died before anything was sent")
-    assert kept.outcome == {"changed": False, "verified": False, "evidence": "", "inverse": None}
+    assert kept.outcome == {
+        "changed": False,
+        "verified": False,
+        "evidence": "",
+        "inverse": None,
+        "cause": "other",
+    }
     assert (newest(change_store)["changed"], mover(change_store)) == (False, "me")
 
 
