@@ -10,8 +10,6 @@ from interlock.core.clusters.objects import KubeObject
 from interlock.core.clusters.reader import ClusterReads
 from interlock.core.errors import InterlockError
 
-JOB_SENTENCE_START = "The Job "
-GONE_PHRASE = "is gone, and how it ended is not known"
 _FAILURE_REASONS = (
     "BackoffLimitExceeded", "DeadlineExceeded", "FailedIndexes", "MaxFailedIndexesExceeded", "PodFailurePolicy",
 )  # fmt: skip

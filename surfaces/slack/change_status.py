@@ -2,21 +2,20 @@
 
 from __future__ import annotations
 
-import re
+from collections.abc import Sequence
 
-from interlock.agent.changes.follow_up.job_end import list_started_jobs
-from interlock.approvals.clusters.job_endings import GONE_PHRASE, JOB_SENTENCE_START
+from interlock.agent.changes.follow_up.job_end import list_final_jobs
+from interlock.approvals.clusters.job_endings import EndedJob, select_worst_ending
 from interlock.approvals.record.changes import Change
 from interlock.approvals.record.follow_ups import VERB_BY_REQUEST_OUTCOME, FollowUp
 from interlock.approvals.record.view import format_approval_count, get_state_phrase
-from interlock.approvals.sequences.request_steps import list_request_steps
+from interlock.core.formats.json_view import view_json
 from interlock.core.text.wording import format_time_of_day, shorten_with_ellipsis
 
 CARD_KEY_PREFIX = "change:"
 HOLD_LINE = "Held until I have read a requester's message. Its writer can release the hold."
 _MAX_NOTE_LENGTH = 400
 _MAX_OUTPUT_LINES = 5
-_STEP_LINE = re.compile(r"step \d+, .*: done$|\((?P<number>\d+)\) ")
 _SETBACK_STATES = ("FAILED", "OUTCOME_UNKNOWN", "STALE", "EXPIRED", "DENIED", "REVOKED")
 
 
@@ -41,15 +40,14 @@ def format_waiting_lines(change: Change) -> list[str]:
 
 
 def list_notable_outcome_lines(change: Change) -> list[str]:
-    """Of steps that succeeded, keep a task's output, a skipped step, and what cannot be undone."""
-    lines = change.format_outcome_lines()
-    if change.state != "SUCCEEDED" or change.action != "steps":
-        return lines
-    steps = list_request_steps(change.action, change.args)
-    task_numbers = {str(number) for number, (action, _) in enumerate(steps, 1) if action == "run-task"}
-    return [
-        line for line in lines if not (match := _STEP_LINE.match(line)) or match["number"] in task_numbers
-    ]
+    """Of steps that succeeded, keep a task's output, and what cannot be undone."""
+    outcome = change.outcome
+    if change.state != "SUCCEEDED" or outcome is None or not outcome.steps:
+        return change.format_outcome_lines()
+    task_steps = [step for step in outcome.steps if step.action == "run-task"]
+    lines = [line for step in task_steps for line in step.format_evidence_lines()]
+    undo_limits = view_json(outcome.inverse).get_text("reason") if outcome.can_be_undone else ""
+    return [*lines, *undo_limits.splitlines()]
 
 
 def describe_setback(change: Change, *, hidden: bool) -> str:
@@ -69,12 +67,11 @@ def describe_request_outcome(change: Change, *, hidden: bool) -> str:
 
     With `hidden`, it names no object.
     """
-    job_ending = _describe_job_ending(change)
-    if job_ending and not hidden:
-        return f"{change.id}: {job_ending}"
-    if job_ending:
-        phrases = ("failed", GONE_PHRASE, "completed")
-        phrase = next(phrase for phrase in phrases if f" {phrase}" in job_ending.partition("\n")[0])
+    jobs = list_final_jobs(change)
+    if jobs and not hidden:
+        return f"{change.id}: {_describe_ended_jobs(change, jobs)}"
+    if jobs:
+        phrase = select_worst_ending(jobs).phrase
         return f"The Job that {change.id} started {phrase}.{_point_to_details(hidden=True)}"
     if change.follow_up is None or change.state == "FAILED":  # an approver has said that no call was made
         return ""
@@ -92,20 +89,12 @@ def describe_request_outcome(change: Change, *, hidden: bool) -> str:
     return ""
 
 
-def _describe_job_ending(change: Change) -> str:
-    """The follow-up has the last word on a Job that the executor did not see fail."""
-    is_followed = bool(list_started_jobs(change))
-    for milestone in change.follow_up.milestones if change.follow_up and is_followed else ():
-        if milestone.text.startswith(JOB_SENTENCE_START):
-            return milestone.text
-    if not change.outcome or not change.note.startswith(JOB_SENTENCE_START):
-        return ""
-    if change.state != "FAILED":
-        return "" if is_followed else f"{change.note}."
-    output_lines = change.outcome.evidence.splitlines()[1:][-_MAX_OUTPUT_LINES:]  # Only a task has any.
-    return "\n".join(
-        [f"{change.note}.", *(shorten_with_ellipsis(line, _MAX_NOTE_LENGTH) for line in output_lines)]
-    )
+def _describe_ended_jobs(change: Change, jobs: Sequence[EndedJob]) -> str:
+    lines = [" ".join(f"{job.format_sentence()}." for job in jobs)]
+    if change.state == "FAILED" and change.cause == "job_ended" and change.outcome:
+        output_lines = change.outcome.evidence.splitlines()[1:][-_MAX_OUTPUT_LINES:]  # Only a task has any.
+        lines += [shorten_with_ellipsis(line, _MAX_NOTE_LENGTH) for line in output_lines]
+    return "\n".join(lines)
 
 
 def _point_to_details(*, hidden: bool) -> str:

@@ -30,7 +30,7 @@ from interlock.agent.runtime import Runtime
 from interlock.agent.team.notes.about_change import list_notes_about_change
 from interlock.agent.team.notes.model import Note
 from interlock.approvals.client.change_client import ChangeClient
-from interlock.approvals.record.changes import REPLACEMENT_NOTE_PREFIX, Change
+from interlock.approvals.record.changes import Change
 from interlock.approvals.record.follow_ups import FollowUp, FollowUpStore, PresentState, RequestOutcome, Stage
 from interlock.approvals.record.titles import describe_place, format_title
 from interlock.approvals.record.view import ChangeView, build_change_view, get_state_phrase
@@ -253,7 +253,7 @@ class SlackChangeNotifier:
         """The answer to the requester, or the new card, tells the thread of this."""
         if change.state != "REVOKED":
             return False
-        return change.note.startswith(REPLACEMENT_NOTE_PREFIX) or self._client.is_change_withdrawn(change)
+        return change.cause == "replaced" or self._client.is_change_withdrawn(change)
 
     def _list_visible_turns(self, change: Change, readers: Sequence[Principal] | None) -> list[Turn]:
         if change.follow_up is None or readers is None:
@@ -450,8 +450,7 @@ def _format_change_status_lines(change: Change, view: ChangeView, names: Display
     is_card_shown = change.card and change.is_open
     lines = [] if is_card_shown else [_describe_state(change, view)]
     # The waiting lines have the note of these states.
-    is_plain_success = change.state == "SUCCEEDED" and change.note.endswith("applied and read back")
-    if change.note and change.state not in ("APPROVED", "CLAIMED") and not is_plain_success:
+    if change.note and change.state not in ("APPROVED", "CLAIMED") and change.cause != "applied":
         lines.append(change.note)
     lines += list_notable_outcome_lines(change)
     return lines + [

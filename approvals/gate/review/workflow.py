@@ -73,6 +73,7 @@ from interlock.approvals.gate.store import ChangeRow, ChangeStore, ChangeTransac
 from interlock.approvals.record.card_restriction import RESTRICTION_FIELD
 from interlock.approvals.record.changes import Change
 from interlock.approvals.record.night_approvals import NightReview, ReviewVerdict
+from interlock.approvals.record.outcome import CAUSE_FIELD
 from interlock.approvals.record.reader import ChangeReader
 from interlock.approvals.record.withdrawals import record_leaving
 from interlock.approvals.registry import find_action
@@ -174,7 +175,10 @@ class ApprovalWorkflow:
         with self._change_store.open_transaction(id) as transaction:
             if transaction.read_halt_reason():
                 transaction.apply_transition(
-                    "revoke", actor=SYSTEM_ACTOR, note=f"changes are halted: {transaction.read_halt_reason()}"
+                    "revoke",
+                    actor=SYSTEM_ACTOR,
+                    note=f"changes are halted: {transaction.read_halt_reason()}",
+                    outcome={CAUSE_FIELD: "halted"},
                 )
             else:
                 transaction.apply_transition(
