@@ -57,6 +57,11 @@ from interlock.approvals.gate.proposal import (
     Proposal,
     parse_stored_request,
 )
+from interlock.approvals.gate.rules.cancelling import (
+    add_cancellations,
+    allow_same_values,
+    list_cancelled_fields,
+)
 from interlock.approvals.gate.rules.effective_policy import (
     ActionScope,
     PolicyLoader,
@@ -64,7 +69,6 @@ from interlock.approvals.gate.rules.effective_policy import (
 )
 from interlock.approvals.gate.rules.end_order import require_nested_end
 from interlock.approvals.gate.rules.ends import (
-    add_overlap_warnings,
     plan_end,
     preview_among_ends,
     require_end_of_pause,
@@ -367,6 +371,8 @@ class ChangeClient(ChangeViewer):
         typed_args, target_sources = self._add_seen_target(principal, typed_args)
         context = context.apply_switches(effective_policy.changes)
         allow_owned = self.can_bypass_gitops(target.cluster)
+        cancelled_fields = list_cancelled_fields(known_action, typed_args, context, self._change_store)
+        context = allow_same_values(context, cancelled_fields)
         preview, deployers = preview_among_ends(
             known_action,
             typed_args,
@@ -384,9 +390,10 @@ class ChangeClient(ChangeViewer):
             preview = replace(preview, diff=preview.public_diff)
         record = read_recent_record(self._change_store, "", list_requested_operations(action, typed_args))
         preview = add_recent_changes(preview, record, effective_policy)
-        end_plan = add_overlap_warnings(
-            plan_end(known_action, typed_args, preview, context, deployers), self._change_store
-        )
+        end_plan = plan_end(known_action, typed_args, preview, context, deployers)
+        if end_plan.end:
+            require_nested_end(self._change_store, target.cluster, end_plan.end)
+        end_plan = add_cancellations(end_plan, cancelled_fields, self._change_store)
         preview = end_plan.preview
         scope = scope.apply_assessment(preview.assessment)
         attributes = effective_policy.build_change_attributes(
@@ -418,7 +425,7 @@ class ChangeClient(ChangeViewer):
             require_nested_end(self._change_store, row.cluster, replace(original.end, at=end_time))
         require_end_of_pause(original.end.reversals if original.end else (), args.until)
         asker = replace(principal, id=self._get_policy().resolve_canonical_id(principal.id))
-        proposal = replace(original, requesters=(asker.id,), joiners=(), undo_quorum=0)
+        proposal = replace(original, requesters=(asker.id,), joiners=(), undo_quorum=0, keeps=row.id)
         return Prediction(original.target, original.risk, approvals=self._predict_approvals(asker, proposal))
 
     def _predict_approvals(self, asker: Principal, proposal: Proposal) -> str:

@@ -73,7 +73,7 @@ from interlock.approvals.contract.writes import (
 )
 from interlock.approvals.gate.effect_fields import iter_field_digests, read_effect_fields
 from interlock.core.assessment.bounds import list_bound_changes
-from interlock.core.clusters.object_diff import PROPOSAL_ANNOTATION, Diff
+from interlock.core.clusters.object_diff import PROPOSAL_ANNOTATION, Diff, diff_objects
 from interlock.core.clusters.objects import KubeObject
 from interlock.core.clusters.relations import ManagedBy
 from interlock.core.errors import BadInput, NotFound
@@ -256,6 +256,8 @@ class Action[ArgsT: ActionArgs](ABC):
         undo_request = bind_undo_request(
             self.build_undo_request(args, observed, digest), verb, uid=observed.object.uid, digest=digest
         )
+        if self.changes_no_value(args, observed):
+            undo_request = UndoRequest(None, reason="it changed no value")
         return WriteIntent(
             self.resolve_target(args), digest, verb, observed.resource_version, marks, undo_request
         )
@@ -459,6 +461,22 @@ class Action[ArgsT: ActionArgs](ABC):
         source: PreviewSource = "reckoned" if predict_locally else "dry run"
         return self._build_preview(args, context, observed, owner, diff, source=source, writes=(write,))
 
+    def require_effect(self, args: ArgsT, diff: Diff, context: ActionContext) -> None:
+        """Raise NothingToDo unless the write changes a value, or makes a temporary one last."""
+        target = self.resolve_target(args)
+        makes_value_last = (
+            self.can_end and (target.kind, target.namespace, target.name) in context.objects_with_ends
+        )
+        if not (diff or makes_value_last):
+            raise NothingToDo(f"{target} is already as asked")
+
+    def changes_no_value(self, args: ArgsT, observed: ObservedState) -> bool:
+        """Return whether the write only makes a temporary value last."""
+        if not self.can_end:
+            return False
+        after = predict_object_after_write(self.write(args, observed), observed.object.raw)
+        return not diff_objects(observed.object.raw, after)
+
     def send_dry_run(
         self, write: Write, observed: ObservedState, previewer: Previewer
     ) -> Mapping[str, JsonValue]:
@@ -481,9 +499,8 @@ class Action[ArgsT: ActionArgs](ABC):
         writes: tuple[OutgoingWrite, ...],
         warnings: tuple[str, ...] = (),
     ) -> Preview:
-        if not diff:
-            raise NothingToDo(f"{self.resolve_target(args)} is already as asked")
-        assessment = self.assess_preview(args, observed, diff, context)
+        self.require_effect(args, diff, context)
+        assessment = self.assess_preview(args, observed, diff, context) if diff else Assessment()
         write_findings = WriteFindings()
         bounds = []
         if versions := self._find_object_versions(args, observed, diff):
@@ -502,7 +519,7 @@ class Action[ArgsT: ActionArgs](ABC):
         return Preview(
             self.resolve_target(args),
             source,
-            self.reduce_diff(args, diff),
+            self.reduce_diff(args, diff) if diff else diff,
             preconditions,
             radius,
             owner,

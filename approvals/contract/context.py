@@ -43,6 +43,9 @@ class OwnWrites(Protocol):
     def has_paused(self, cluster: str, resource: str, deployer: KubeObject) -> bool:
         """Return whether a pause of Argo CD or Flux is Interlock's."""
 
+    def is_known_stamp(self, cluster: str, stamp: str) -> bool:
+        """Return whether the database has the change that left this stamp on an object."""
+
     def count_reruns(self, cluster: str, jobs: Sequence[KubeObject]) -> int:
         """Count how often these Jobs were rerun, also if the new Jobs are deleted."""
 
@@ -75,6 +78,8 @@ class ActionContext:
     """Whether the steps go back by themselves. A lone action has its end in its arguments."""
     own_writes: OwnWrites | None = None
     """None on the chat side, which only predicts a change."""
+    objects_with_ends: frozenset[tuple[str, str, str]] = frozenset()
+    """The resource, namespace and name of each object whose temporary value the change may merely make last."""
 
     def allow_return(self) -> ActionContext:
         """Return the context of a return, which runs as steps even where nobody may request steps."""

@@ -32,6 +32,8 @@ class Ending(StrictModel):
     """Whether the undo of a skipped return meets what somebody else has set."""
     held_rollouts: str = ""
     """Why a return whose fields are back does not reach all pods."""
+    cancelled_by: tuple[str, ...] = ()
+    """The later changes that have set some of its fields for good. If they set all, its state is `kept`."""
     origin: str = ""
     earlier_requesters: tuple[str, ...] = ()
     is_paused: bool = False
@@ -58,6 +60,15 @@ class Ending(StrictModel):
 
     def format_status(self, *, shows_reason: bool = True) -> str:
         """Word the end for people. Without the reason, the text names no object."""
+        status = self._format_state(shows_reason=shows_reason)
+        if not self.cancelled_by or self.state == "skipped":
+            return status
+        later_changes = " and ".join(self.cancelled_by)
+        if self.state == "kept" and self.by in self.cancelled_by:
+            return f"It no longer goes back, because {later_changes} set its fields for good."
+        return f"{status} That does not apply to the fields that {later_changes} set for good."
+
+    def _format_state(self, *, shows_reason: bool) -> str:
         end_time = f"{self.at:%Y-%m-%d %H:%M} UTC"
         reason = f": {self.reason.removesuffix('.')}" if shows_reason and self.reason else ""
         if self.state == "returned" and self.held_rollouts:

@@ -5,7 +5,8 @@ A proposal is immutable and is identified by the SHA-256 digest of its canonical
 Threat: the operation that runs differs from the one that was approved.
 
 Mechanism: the digest covers the action, arguments, target, preconditions, diff, writes, harms, requesters, source,
-policy, expiry, any end with its reverse writes, and a nonce. Every later step is bound to the digest.
+policy, expiry, any end with its reverse writes, the returns that it cancels, and a nonce. Every later step is bound
+to the digest.
 
 Guarantee: a proposal whose bytes do not match its digest is rejected.
 """
@@ -122,6 +123,21 @@ class End:
 
 
 @dataclass(frozen=True)
+class CancelledField:
+    """A field that `change` is to set back, and that a later change sets for good."""
+
+    change: str
+    origin: str
+    """The change that wrote the field, as in `End`."""
+    reversal: int
+    """The number of the reversal that has the field."""
+    target: Target
+    path: str
+    step: int
+    """The later change's step that sets the field, or 0 if that change is a lone action."""
+
+
+@dataclass(frozen=True)
 class Proposal:
     """The exact description of a change that approvers sign."""
 
@@ -180,6 +196,7 @@ class Proposal:
     """The change that this one takes back. That change's signatures are its authority."""
     keeps: str = ""
     """The change whose end this one replaces."""
+    cancels: tuple[CancelledField, ...] = ()
     joiners: tuple[str, ...] = ()
     """The people who asked for the same later. They come from the sealed card, and are no part of the digest."""
 
@@ -222,6 +239,7 @@ _OMITTED_DEFAULTS: dict[str, JsonValue] = {
     "end": None,
     "returns": "",
     "keeps": "",
+    "cancels": [],
     "joined_change": "",
     "undoes": "",
     "restricted_reason": None,

@@ -47,6 +47,9 @@ class ReturnedField:
     def holds_earlier_value(self, document: Object) -> bool:
         return self._digest_value(document) == compute_json_digest(self.earlier)
 
+    def differs_between(self, document: Object, other_document: Object) -> bool:
+        return self._digest_value(document) != self._digest_value(other_document)
+
     def restore_value(self, document: Object) -> Object:
         restored_document = self._replace_value(dict(document), self.path)
         assert isinstance(restored_document, dict)

@@ -12,6 +12,7 @@ from dataclasses import dataclass, replace
 from pydantic import JsonValue
 
 from interlock.approvals.clusters.patches import Op, apply_merge_patch, build_json_patch_operation
+from interlock.approvals.contract.model import Target
 from interlock.approvals.contract.writes import Patch
 from interlock.approvals.gate.returned_fields import ReturnedField, list_returned_fields
 from interlock.core.clusters.object_diff import Object, normalize_object
@@ -41,6 +42,9 @@ class Reversal:
     @property
     def is_restart(self) -> bool:
         return not self.fields
+
+    def build_target(self, cluster: str) -> Target:
+        return Target(cluster, self.write.kind, self.write.namespace, self.write.name)
 
     def is_applicable_to(self, document: Object) -> bool:
         """Return whether something is left to take back, and no field holds a third value."""

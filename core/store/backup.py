@@ -93,8 +93,10 @@ def measure_backup_bytes(store: Store) -> int:
     return byte_count + len(compressor.flush())
 
 
-def restore_database_backup(store: Store, path: Path) -> BackupSummary:
-    """Restore a backup into an empty database, completely or not at all.
+def restore_database_backup(
+    store: Store, path: Path, *, before_commit: Callable[[Connection, BackupSummary], None] = lambda *_: None
+) -> BackupSummary:
+    """Restore a backup into an empty database, completely or not at all. `before_commit` may add rows.
 
     Raises BadInput if the file is damaged or has an unsupported schema, or if the database is not empty.
     """
@@ -108,6 +110,7 @@ def restore_database_backup(store: Store, path: Path) -> BackupSummary:
         # This ends all sessions, because the backup lacks the later sign-outs.
         connection.execute(delete(noted).filter_by(name=RESTORE_MARK_NAME))
         connection.execute(insert(noted).values(name=RESTORE_MARK_NAME, value=secrets.token_hex(8)))
+        before_commit(connection, summary)
     return summary
 
 

@@ -16,6 +16,7 @@ from sqlalchemy import select
 
 from interlock.approvals.bootstrap import resolve_signing_key_path
 from interlock.approvals.gate.review.closing import revoke_open_changes
+from interlock.approvals.gate.review.restored import make_awaited_ends_due
 from interlock.approvals.gate.store import ChangeStore
 from interlock.approvals.settings import ApprovalsSettings
 from interlock.core.audit import AuditLog
@@ -113,6 +114,8 @@ def _retire_signing_key(store: Store, public_key: str) -> Iterator[str]:
     yield f"revoked {revoke_open_changes(change_store, _REVOCATION_NOTE)} open changes"
     for row in change_store.list_changes_in_states({"CLAIMED", "OUTCOME_UNKNOWN"}, limit=None):
         yield f"warning: {row.id} was interrupted and will not go on; check its target, and settle it on its page"
+    for change_id in make_awaited_ends_due(change_store):  # The new key does not verify their signatures.
+        yield f"warning: {change_id} will not go back by itself; once the service runs, its page offers the undo"
     audit_log.append(MOVE_RECORD_KIND, {_RETIRED_KEY_FIELD: public_key})
 
 

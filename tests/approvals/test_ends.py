@@ -233,7 +233,6 @@ def test_pods_restart_after_their_configuration_is_back(gate):
 def test_a_second_end_of_one_field_must_come_first_and_both_return_after_an_outage(gate):
     first_change = gate.make_until(SCALE_UP)
     assert first_change.id in gate.request_until(build_scale("ranker", 5), "3h").note
-    assert "that is skipped" in gate.request_action(build_scale("ranker", 4)).card.warnings[0]
     gate.make_until(build_scale("ranker", 6), "110m")
     gate.wait(hours=2)
     assert gate.count_replicas() == 2
@@ -489,9 +488,11 @@ def test_a_card_says_which_way_an_end_moves_and_which_return_is_lost(gate):
     later = gate.request_other_end("keep-change", inner, until="30m").card
     assert "goes back earlier" in earlier.warnings[0] and "stays longer" in later.warnings[0]
     assert later.end_sentence == "Goes back by itself at 2026-11-23 14:30 UTC."
-    assert f"{outer.id} sets the same field" in gate.request_other_end("keep-change", inner).card.warnings[0]
+    assert (
+        f"which {outer.id} was to set back" in gate.request_other_end("keep-change", inner).card.warnings[0]
+    )
     assert inner.id in gate.request_other_end("end-change", outer).note
-    assert inner.id in gate.request_action(build_scale("ranker", 4)).note
+    assert inner.id in gate.request_until(build_scale("ranker", 4), "1h").note
 
 
 def test_a_duration_counts_from_the_run(gate):

@@ -38,7 +38,6 @@ from interlock.approvals.clusters.workloads import (
     list_revision_objects,
 )
 from interlock.approvals.contract.context import ActionContext, ObservedState
-from interlock.approvals.contract.errors import NothingToDo
 from interlock.approvals.contract.model import (
     EffectStatus,
     UndoRequest,
@@ -80,8 +79,7 @@ class PatchObject(ContentEdit[PatchObjectArgs]):
         after = apply_edit(args, live_object.raw)
         diff = diff_objects(live_object.raw, after)
         require_granted_fields(args.resource, grant, diff)
-        if not diff:
-            raise NothingToDo(f"{args.target} is already as asked")
+        self.require_effect(args, diff, context)
         old_values = {change.dotted_path: change.before for change in diff.changes}
         if args.resource in WORKLOADS:
             observed = ObservedState(live_object, old_values, list_revision_objects(context, live_object))
@@ -99,6 +97,8 @@ class PatchObject(ContentEdit[PatchObjectArgs]):
 
     @override
     def warnings(self, args: PatchObjectArgs, observed: ObservedState) -> tuple[str, ...]:
+        if self.changes_no_value(args, observed):
+            return ()
         warnings: list[str] = []
         if args.resource == "configmaps":
             warnings.append("running pods may need a restart to read this")
@@ -135,10 +135,11 @@ class PatchObject(ContentEdit[PatchObjectArgs]):
         moves_pods = not _list_changed_workload_fields(args, observed).isdisjoint(
             {"template", "replicas", "paused"}
         )
+        content_digest = _compute_content_digest(observed.object, observed.autoscaled_path)
         return {
             "rolls_out": moves_pods and not JsonView(after).get_bool("spec", "paused"),
             "stuck_before": get_rollout_timeout_timestamp(observed.object),
-            "content_before": _compute_content_digest(observed.object, observed.autoscaled_path),
+            "content_before": "" if self.changes_no_value(args, observed) else content_digest,
             "texts_after": _compute_texts_digest(args, after),
         }
 

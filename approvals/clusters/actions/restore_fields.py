@@ -38,11 +38,12 @@ from interlock.approvals.contract.model import (
     WriteIntent,
     build_effect_status,
 )
-from interlock.approvals.contract.writes import Patch, predict_object_after_write
+from interlock.approvals.contract.writes import PLACEHOLDER_DIGEST, Patch, predict_object_after_write
 from interlock.approvals.gate.permits import RESTARTED_AT_ANNOTATION
 from interlock.approvals.gate.reversal import Reversal
 from interlock.core.assessment.model import ChangeFinding
 from interlock.core.clock import format_stored_time
+from interlock.core.clusters.object_diff import PROPOSAL_ANNOTATION
 from interlock.core.clusters.objects import KubeObject
 from interlock.core.errors import BadInput, PolicyDenied
 from interlock.core.formats.canonical_json import Digest
@@ -84,8 +85,7 @@ class RestoreFields(Action[RestoreArgs]):
 
     @override
     def resolve_target(self, args: RestoreArgs) -> Target:
-        write = args.reversal.write
-        return Target(args.cluster, write.kind, write.namespace, write.name)
+        return args.reversal.build_target(args.cluster)
 
     @override
     def read_current_state(self, args: RestoreArgs, context: ActionContext) -> ObservedState:
@@ -94,7 +94,7 @@ class RestoreFields(Action[RestoreArgs]):
                 f"{self.name} cannot be requested", rule="return-only", hint="request the undo"
             )
         subject = self.fetch_target(args, context)
-        if obstacle := describe_obstacle(args.reversal, subject):
+        if obstacle := describe_obstacle(args.reversal, subject) or describe_unknown_write(subject, context):
             raise BadInput(obstacle)
         return ObservedState(subject, None, list_workload_revisions(args.reversal, subject, context))
 
@@ -161,6 +161,19 @@ def describe_obstacle(reversal: Reversal, subject: KubeObject) -> str:
         return ""
     paths = reversal.list_overwritten_paths(subject.raw) or reversal.paths
     return f"somebody else has changed {', '.join(paths[:5])} of {subject} since"
+
+
+def describe_unknown_write(subject: KubeObject, context: ActionContext) -> str:
+    """Say that Interlock last wrote the object in a change that this database lacks, or return ''.
+
+    What a known change has set for good is in the audit log. Of an unknown one, only the stamp is left.
+    """
+    stamp = subject.annotations.get(PROPOSAL_ANNOTATION, "")
+    if stamp in ("", PLACEHOLDER_DIGEST):  # The dry run of an earlier step leaves the placeholder.
+        return ""
+    if context.own_writes is None or context.own_writes.is_known_stamp(context.cluster.name, stamp):
+        return ""
+    return f"Interlock has written {subject} since, in a change that this database lacks"
 
 
 def describe_held_rollout(reversal: Reversal, subject: KubeObject) -> str:

@@ -8,6 +8,7 @@ from pydantic import JsonValue
 
 from interlock.approvals.gate.endings import Ending
 from interlock.approvals.gate.proposal import Proposal
+from interlock.approvals.gate.rules.cancelled_fields import build_audit_entries
 from interlock.approvals.gate.rules.checks import ProposalInvalid
 from interlock.approvals.gate.rules.signed_return import list_reversal_numbers
 from interlock.approvals.gate.store import ChangeTransaction
@@ -19,6 +20,13 @@ def record_end_at_claim(
 ) -> dict[str, JsonValue]:
     """Call this right before the claim. Return the fields that the claim's audit record needs."""
     audit_fields: dict[str, JsonValue] = {}
+    if proposal.cancels:
+        audit_fields["cancels"] = build_audit_entries(proposal.cancels)
+        for change_id in sorted({field.change for field in proposal.cancels}):
+            # The schedule then follows this change, and shows what it cancels.
+            earlier_change = transaction.include_change(change_id)
+            if earlier_change.row.ending and earlier_change.row.ending.is_awaited:
+                earlier_change.store_ending(earlier_change.row.ending, due_at=now)
     if proposal.end:
         end = proposal.end.start_duration(now)
         new_ending = Ending(at=end.at, origin=end.origin, earlier_requesters=end.earlier_requesters)

@@ -287,7 +287,12 @@ class Executor:
     def _run_sequence(
         self, id: str, validated: ValidatedProposal, sender: SignedSender, journal: SqlStepJournal
     ) -> State:
-        run = SequenceRun(validated, journal, wait_for_turn=partial(self._wait_for_turn, id, journal))
+        run = SequenceRun(
+            validated,
+            journal,
+            wait_for_turn=partial(self._wait_for_turn, id, journal),
+            check_step=partial(self._preflight.require_step_not_overtaken, validated),
+        )
         verify_effect = partial(
             self._verify_effect, id, validated, list_unwritten_targets=run.list_unwritten_targets
         )

@@ -32,6 +32,13 @@ from interlock.approvals.gate.decisions import Decision, SignedDecision, Signer
 from interlock.approvals.gate.execution.audit_lookup import has_claim_record, has_final_event_record
 from interlock.approvals.gate.execution.locks import UseCounts, read_free_locks
 from interlock.approvals.gate.proposal import Proposal, parse_and_verify_proposal
+from interlock.approvals.gate.rules.cancelling import (
+    allow_same_values,
+    describe_unsigned_cancellation,
+    list_cancelled_fields,
+    list_fields_cancelled_by_keep,
+    read_cancelled_record,
+)
 from interlock.approvals.gate.rules.checks import (
     NoAnswer,
     ProposalInvalid,
@@ -50,8 +57,10 @@ from interlock.approvals.gate.rules.places import require_still_confined
 from interlock.approvals.gate.rules.recent_bounds import add_recent_changes, list_small_changes
 from interlock.approvals.gate.rules.routine import describe_routine_change
 from interlock.approvals.gate.rules.signed_return import (
+    list_made_reversals,
     load_signed_end,
     read_kept_record,
+    reject_restored_end,
     require_signed_return,
     require_timely_end,
 )
@@ -69,7 +78,7 @@ from interlock.approvals.pull_requests.action import PullRequestAction
 from interlock.approvals.pull_requests.repositories import PullRequest
 from interlock.approvals.record.outcome import CAUSE_FIELD, Cause
 from interlock.approvals.registry import find_action
-from interlock.approvals.sequences.arguments import SEQUENCE_ACTION
+from interlock.approvals.sequences.arguments import SEQUENCE_ACTION, SequenceStep
 from interlock.approvals.sequences.progress import StepResult
 from interlock.core.errors import (
     BadInput,
@@ -160,10 +169,13 @@ class PreflightValidator:
             use_counts = read_free_locks(self.change_store, row.id, validated.locked_targets)
             self._require_no_repetition(validated)
             record = read_recent_record(self.change_store, row.id, validated.operations)
+            reject_restored_end(self.change_store.audit, proposal)
             require_timely_end(self.change_store, self.signer, proposal)
             preview = _check_access_and_target_state(validated, record)
             if proposal.keeps:
                 record = [*record, *read_kept_record(self.change_store, self.signer, proposal.keeps)]
+            self._require_signed_cancellations(validated)
+            record = [*record, *read_cancelled_record(self.change_store, proposal.cancels)]
             self._require_signed_writes(proposal, preview)
             require_still_confined(
                 row,
@@ -199,11 +211,27 @@ class PreflightValidator:
         proposal, decisions = self._verify_proposal_and_decisions(row, signed_decisions)
         self._require_change_not_ended(row.digest, proposal)
         require_unexpired_proposal(proposal, self.change_store.clock.now())
+        reject_restored_end(self.change_store.audit, proposal)
         try:
             self._require_still_approved(row, proposal, decisions, effective_policy, reads_alerts=False)
             return self._resolve_action_and_connection(proposal, effective_policy)
         except Unreachable as error:
             raise NoAnswer(error.message) from None
+
+    def require_step_not_overtaken(self, validated: ValidatedProposal, step: SequenceStep) -> None:
+        """Call this with the step's locks. Raises Stale if a change came between two steps, as after a crash."""
+        proposal, context = validated.proposal, validated.connection.context
+        if proposal.returns:
+            try:
+                signed_end = load_signed_end(self.change_store, self.signer, proposal.returns)
+                require_signed_return(self.change_store.audit, proposal, signed_end)
+            except (ProposalInvalid, RetryLater) as error:
+                raise Stale(error.message, changed_fields=("cancels",)) from None
+        elif not proposal.end:
+            fields = list_cancelled_fields(step.action, step.args, context, self.change_store)
+            step_fields = [replace(field, step=step.number) for field in fields]
+            if reason := describe_unsigned_cancellation(proposal, step_fields):
+                raise Stale(reason, changed_fields=("cancels",))
 
     def load_proposal_for_reading(self, row: ChangeRow) -> ValidatedProposal:
         """Load a claimed proposal, only to read its outcome.
@@ -250,6 +278,22 @@ class PreflightValidator:
                 self.change_store.audit, entry.proposal.digest, proposal.record
             ):
                 raise ProposalInvalid(f"{entry.proposal.id} did the same after this was proposed", "stale")
+
+    def _require_signed_cancellations(self, validated: ValidatedProposal) -> None:
+        """Raise ProposalInvalid if the change would cancel more of a return than its card says."""
+        proposal = validated.proposal
+        if proposal.end:
+            return
+        if proposal.keeps:
+            signed_end = load_signed_end(self.change_store, self.signer, proposal.keeps)
+            reversals = list_made_reversals(self.change_store.audit, signed_end)
+            kept_end = replace(signed_end.end, reversals=tuple(reversals))
+            fields = list_fields_cancelled_by_keep(self.change_store, proposal.target.cluster, kept_end)
+        else:
+            context = validated.connection.context
+            fields = list_cancelled_fields(validated.action, validated.args, context, self.change_store)
+        if reason := describe_unsigned_cancellation(proposal, fields):
+            raise ProposalInvalid(reason, "stale")
 
     def _require_signed_writes(self, proposal: Proposal, preview: Preview) -> None:
         """Raise ProposalInvalid if other writes were signed than those of the preview."""
@@ -347,6 +391,7 @@ class PreflightValidator:
         if proposal.end:
             context = open_paused_deployers(connection.context, proposal.end.deployers)
             connection = replace(connection, context=context)
+        connection = replace(connection, context=allow_same_values(connection.context, proposal.cancels))
         allow_owned = owned_allowed(
             effective_policy.changes, effective_policy.build_attributes_from_proposal(proposal)
         )

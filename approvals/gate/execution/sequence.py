@@ -71,6 +71,7 @@ class SequenceRun:
         journal: SqlStepJournal,
         *,
         wait_for_turn: Callable[[Sequence[Target]], None] = lambda _: None,
+        check_step: Callable[[SequenceStep], None] = lambda _: None,
     ) -> None:
         assert isinstance(validated.args, SequenceArgs)
         self._validated = validated
@@ -78,6 +79,7 @@ class SequenceRun:
         self._context = add_paused_deployers(validated.connection.context, validated.args)
         self._journal = journal
         self._wait_for_turn = wait_for_turn
+        self._check_step = check_step
         self._steps = parse_steps(validated.args)
         self._records = journal.load_progress(validated.proposal)
 
@@ -264,6 +266,7 @@ class SequenceRun:
         try:
             if index:  # The claim took the locks for the first step.
                 self._wait_for_turn(self.list_unwritten_targets())
+                self._check_step(step)
             preconditions = self._require_step_as_signed(step)
 
             def store_intent(intent: WriteIntent) -> None:

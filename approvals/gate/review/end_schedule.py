@@ -26,15 +26,18 @@ from interlock.approvals.gate.review.returns import (
     describe_held_rollouts,
     survey_return,
 )
+from interlock.approvals.gate.rules.cancelled_fields import read_cancellations
 from interlock.approvals.gate.rules.checks import ProposalInvalid
 from interlock.approvals.gate.rules.end_order import find_nested_end
 from interlock.approvals.gate.rules.signed_return import (
     MAX_LATENESS,
+    RESTORED,
     SignedEnd,
     compute_retry_delay,
     list_made_reversals,
     list_sent_numbers,
     load_signed_end,
+    predates_restore,
     read_step_stages,
 )
 from interlock.approvals.gate.states import OPEN_STATES, has_ended_without_write
@@ -95,16 +98,48 @@ class EndSchedule:
         ending = row.ending
         if ending is None or has_ended_without_write(row.state, row.outcome):
             return _Step(None, None)
-        if ending.state == "pending":
-            return self._await_end(signed_end, ending, now)
-        if ending.state == "returning":
-            return self._judge_return(signed_end, ending, now)
+        if ending.is_awaited:
+            return self._follow_return(signed_end, ending, now)
         if not ending.is_paused:
             return _Step(ending, None)
         if not self._is_still_paused(signed_end):
             return _Step(ending.model_copy(update={"is_paused": False}), None)
         is_news = now - (ending.announced_at or now) >= _PAUSE_NOTICE_INTERVAL
         return _Step(ending, now + _PAUSE_CHECK_INTERVAL, is_news)
+
+    def _follow_return(self, signed_end: SignedEnd, ending: Ending, now: datetime) -> _Step | None:
+        audit = self.change_store.audit
+        cancellations = read_cancellations(audit, signed_end.end)
+        ending = ending.model_copy(update={"cancelled_by": cancellations.change_ids})
+        is_late = now >= signed_end.end.at + MAX_LATENESS
+        if cancellations.change_ids and self._is_wholly_cancelled(signed_end):
+            fields = {"state": "kept", "by": cancellations.change_ids[-1], "reason": ""}
+            return _Step(ending.model_copy(update=fields), None, is_news=True)
+        if predates_restore(audit, signed_end.end):
+            is_running = signed_end.row.state in _RUNNING_STATES
+            return None if is_running and not is_late else self._close_restored_end(signed_end, ending, now)
+        if cancellations.undecided_id:
+            reason = f"it is not known whether {cancellations.undecided_id} has set its fields for good"
+            return self._skip_return(signed_end, ending, reason, now) if is_late else None
+        if ending.state == "pending":
+            return self._await_end(signed_end, ending, now)
+        return self._judge_return(signed_end, ending, now)
+
+    def _is_wholly_cancelled(self, signed_end: SignedEnd) -> bool:
+        audit = self.change_store.audit
+        try:
+            return not (
+                list_made_reversals(audit, signed_end) or list_sent_numbers(audit, signed_end.proposal)
+            )
+        except ProposalInvalid:
+            return False
+
+    def _close_restored_end(self, signed_end: SignedEnd, ending: Ending, now: datetime) -> _Step:
+        """The return may have run after the backup. Only the cluster can tell."""
+        survey = self._survey_return(signed_end)
+        if survey and not (survey.due or survey.obstacle):
+            return _Step(ending.model_copy(update={"state": "returned", "reason": ""}), None, is_news=True)
+        return self._skip_return(signed_end, ending, RESTORED, now)
 
     def _await_end(self, signed_end: SignedEnd, ending: Ending, now: datetime) -> _Step | None:
         end_time = signed_end.end.at
@@ -152,7 +187,12 @@ class EndSchedule:
             survey is None or bool(survey.due)
         )
         was_early = is_unwritten and now < signed_end.end.at
-        if was_early or was_cut_off:
+        # A later change's value looks like a colleague's, until that change is known to have written it.
+        has_new_cancellation = (
+            signed_end.row.ending and signed_end.row.ending.cancelled_by != ending.cancelled_by
+        )
+        was_overtaken = has_new_cancellation and not attempt.digest
+        if was_early or was_cut_off or was_overtaken:
             fields = {"state": "pending", "by": "", "reason": "" if was_early else attempt.note}
             return _Step(ending.model_copy(update=fields), now + compute_retry_delay(ending.attempt_count))
         reason = TOO_LATE if attempt.state == "EXPIRED" else attempt.note

@@ -160,6 +160,7 @@ def _list_rated_facts(proposal: Proposal) -> list[object]:
     return [
         build_action_scope(proposal),
         proposal.harms,
+        proposal.cancels,
         proposal.source,
         proposal.automated,
         proposal.break_glass,

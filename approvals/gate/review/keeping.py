@@ -8,7 +8,8 @@ from datetime import datetime
 from interlock.approvals.clusters.actions.end_change import EndArgs
 from interlock.approvals.contract.model import Assessment, Preview
 from interlock.approvals.gate.decisions import Signer
-from interlock.approvals.gate.proposal import End, Proposal
+from interlock.approvals.gate.proposal import End
+from interlock.approvals.gate.rules.cancelling import add_cancellations, list_fields_cancelled_by_keep
 from interlock.approvals.gate.rules.checks import ProposalInvalid
 from interlock.approvals.gate.rules.end_order import (
     list_end_targets,
@@ -17,6 +18,7 @@ from interlock.approvals.gate.rules.end_order import (
 )
 from interlock.approvals.gate.rules.ends import (
     EndPlan,
+    list_implied_actions,
     require_end_of_pause,
     resolve_end_time,
 )
@@ -30,7 +32,6 @@ from interlock.approvals.gate.store import ChangeRow, ChangeStore
 from interlock.approvals.record.card import parse_stored_card
 from interlock.approvals.record.reader import build_displayable_change
 from interlock.core.errors import BadInput
-from interlock.core.policy.change_rules import ImpliedAction
 
 _FORMER_END_PHRASE = "instead of going back at"
 
@@ -46,7 +47,7 @@ def plan_keeping(
     except ProposalInvalid as invalid:
         raise BadInput(invalid.message) from None
     ending = signed_end.row.ending
-    if ending is None or ending.state != "pending":
+    if ending is None or ending.state != "pending" or not reversals:
         raise BadInput(f"{args.change} no longer waits for its end")
     require_end_of_pause(reversals, args.until)
     original, present_end = signed_end.proposal, signed_end.end
@@ -77,7 +78,7 @@ def plan_keeping(
         warnings=(_describe_keeping(args, end, present_end.at), *lasting_warnings),
         other_targets=list_end_targets(original),
     )
-    return EndPlan(
+    plan = EndPlan(
         preview,
         end,
         pods=original.pods,
@@ -85,6 +86,12 @@ def plan_keeping(
         kept_proposal=original,
         kept_card=card,
         kept_record=kept_record,
+    )
+    if end:
+        return plan
+    kept_end = replace(present_end, reversals=reversals)
+    return add_cancellations(
+        plan, list_fields_cancelled_by_keep(change_store, args.cluster, kept_end), change_store
     )
 
 
@@ -96,12 +103,6 @@ def load_named_end(row: ChangeRow, args: EndArgs, change_store: ChangeStore, sig
     if (args.cluster, row.cluster, row.namespace, args.namespaces) != places:
         raise ProposalInvalid(f"{args.change} lies in another place", "revoke")
     return signed_end
-
-
-def list_implied_actions(original: Proposal) -> tuple[ImpliedAction, ...]:
-    """Return the actions under whose rules and freezes the original fell."""
-    own_action = ImpliedAction(original.action, original.risk, original.target.namespace)
-    return tuple(sorted({own_action, *original.implied_actions}))
 
 
 def _describe_keeping(args: EndArgs, end: End | None, present_time: datetime) -> str:

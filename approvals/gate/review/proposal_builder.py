@@ -11,27 +11,34 @@ import json
 import secrets
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
+from datetime import datetime
 from typing import Any
 
 from interlock.approvals.clusters.access_review import SILENCES, Access, list_required_permissions
 from interlock.approvals.clusters.actions.end_change import EndArgs
 from interlock.approvals.clusters.related_fields import read_related_lines
 from interlock.approvals.contract.action import Action
+from interlock.approvals.contract.context import ObservedState
 from interlock.approvals.contract.model import ActionArgs, ArgsT, Preview, Target
 from interlock.approvals.gate.connector import ClusterConnection, ClusterConnector
 from interlock.approvals.gate.decisions import Signer
 from interlock.approvals.gate.proposal import ChangeRequest, Proposal
 from interlock.approvals.gate.review.earlier_requests import list_earlier_authors
 from interlock.approvals.gate.review.keeping import plan_keeping
+from interlock.approvals.gate.rules.cancelling import (
+    add_cancellations,
+    allow_same_values,
+    list_cancelled_fields,
+)
 from interlock.approvals.gate.rules.checks import compute_proposal_terms, get_proposal_approval_requirements
 from interlock.approvals.gate.rules.effective_policy import (
     ActionScope,
     EffectivePolicy,
     authorize_change_request,
 )
+from interlock.approvals.gate.rules.end_order import require_nested_end
 from interlock.approvals.gate.rules.ends import (
     EndPlan,
-    add_overlap_warnings,
     plan_end,
     preview_among_ends,
     require_possible_end,
@@ -101,6 +108,8 @@ class ProposalBuilder:
             scope, automated=request.automated, break_glass=request.break_glass
         )
         allow_owned = owned_allowed(effective_policy.changes, attributes)
+        cancelled_fields = list_cancelled_fields(action, args, connection.context, self._change_store)
+        connection = replace(connection, context=allow_same_values(connection.context, cancelled_fields))
         observed = action.read_current_state(args, connection.context)
         args = action.normalize_args(args, connection.context)
         connection.access_reviewer.require_access(
@@ -121,6 +130,7 @@ class ProposalBuilder:
         record = read_recent_record(self._change_store, row.id, list_requested_operations(action.name, args))
         preview = add_recent_changes(preview, record, effective_policy)
         end_plan = self._plan_end(row, action, args, preview, connection, deployers)
+        end_plan = add_cancellations(end_plan, cancelled_fields, self._change_store)
         preview = end_plan.preview
         scope = scope.apply_assessment(preview.assessment)
         authorize_change_request(effective_policy, requester, scope, break_glass=request.break_glass)
@@ -173,11 +183,9 @@ class ProposalBuilder:
         lifetime = requirements.max_age
         if action.can_wait_for_days(args):
             lifetime = compute_long_lifetime(effective_policy.changes, attributes)
-        if proposal.end and not proposal.end.seconds:
-            lifetime = min(lifetime, proposal.end.at - now)
         proposal = replace(
             proposal,
-            expires_at=now + lifetime,
+            expires_at=_limit_expiry_to_end(now + lifetime, proposal),
             earlier_authors=list_earlier_authors(self._change_store, request, proposal),
         )
         proposal = replace(proposal, terms=compute_proposal_terms(proposal, effective_policy))
@@ -185,12 +193,7 @@ class ProposalBuilder:
             preview = replace(preview, warnings=(_describe_freeze(freeze, proposal), *preview.warnings))
         preview = add_record_lines(preview, record)
         card = build_approval_card(action, args, preview, proposal, requirements, self._redactor)
-        owner_groups = map(escape_invisible_chars, action.list_owner_groups(args, connection.context))
-        card = replace(
-            card,
-            owner_groups=tuple(map(self._redactor.clean_text, owner_groups)),
-            ended_namespaces=_list_ended_namespaces(list_required_permissions(action, args, observed)),
-        )
+        card = self._add_readers(card, action, args, observed, connection)
         card = end_plan.add_card_lines(card, self._redactor)
         if quorum_reason:
             card = replace(
@@ -201,6 +204,22 @@ class ProposalBuilder:
                 card, related=read_related_lines(preview.versions, connection.context, self._redactor)
             )
         return ProposalDraft(proposal, card, self._build_restriction(request, preview, card), record)
+
+    def _add_readers(
+        self,
+        card: Card,
+        action: Action[Any],
+        args: ActionArgs,
+        observed: ObservedState,
+        connection: ClusterConnection,
+    ) -> Card:
+        """Return the card with the target's owners, and with the namespaces whose silences it ends."""
+        owner_groups = map(escape_invisible_chars, action.list_owner_groups(args, connection.context))
+        return replace(
+            card,
+            owner_groups=tuple(map(self._redactor.clean_text, owner_groups)),
+            ended_namespaces=_list_ended_namespaces(list_required_permissions(action, args, observed)),
+        )
 
     def _plan_end(
         self,
@@ -215,7 +234,9 @@ class ProposalBuilder:
             end_plan = plan_keeping(row, args, preview, change_store=self._change_store, signer=self._signer)
         else:
             end_plan = plan_end(action, args, preview, connection.context, deployers)
-        return add_overlap_warnings(end_plan, self._change_store)
+        if end_plan.end:
+            require_nested_end(self._change_store, args.cluster, end_plan.end)
+        return end_plan
 
     def _build_restriction(
         self, request: ChangeRequest, preview: Preview, card: Card
@@ -239,6 +260,13 @@ class ProposalBuilder:
             public_differences=list_card_differences(preview.public_diff, self._redactor),
             differences_with_addresses=() if with_addresses == card.differences else with_addresses,
         )
+
+
+def _limit_expiry_to_end(expires_at: datetime, proposal: Proposal) -> datetime:
+    """A duration counts from the run, so only an end at a fixed time limits the wait."""
+    if proposal.end and not proposal.end.seconds:
+        return min(expires_at, proposal.end.at)
+    return expires_at
 
 
 def _list_ended_namespaces(permissions: Sequence[Access]) -> tuple[str, ...]:

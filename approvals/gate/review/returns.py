@@ -17,6 +17,7 @@ from interlock.approvals.clusters.actions.restore_fields import (
     build_return_args,
     describe_held_rollout,
     describe_obstacle,
+    describe_unknown_write,
     replaces_pods,
 )
 from interlock.approvals.clusters.ownership import is_pause
@@ -29,7 +30,7 @@ from interlock.approvals.gate.decisions import Signer
 from interlock.approvals.gate.proposal import ChangeRequest, Proposal
 from interlock.approvals.gate.reversal import Reversal
 from interlock.approvals.gate.review.closing import SYSTEM_ACTOR
-from interlock.approvals.gate.review.keeping import list_implied_actions, load_named_end
+from interlock.approvals.gate.review.keeping import load_named_end
 from interlock.approvals.gate.rules.checks import (
     ProposalInvalid,
     RetryLater,
@@ -39,11 +40,14 @@ from interlock.approvals.gate.rules.checks import (
 )
 from interlock.approvals.gate.rules.effective_policy import EffectivePolicy
 from interlock.approvals.gate.rules.end_order import find_nested_end
+from interlock.approvals.gate.rules.ends import list_implied_actions
 from interlock.approvals.gate.rules.signed_return import (
     MAX_LATENESS,
+    RESTORED,
     SignedEnd,
     list_made_reversals,
     list_sent_numbers,
+    predates_restore,
 )
 from interlock.approvals.gate.store import ChangeRow, ChangeStore
 from interlock.approvals.record.card import build_approval_card
@@ -133,6 +137,8 @@ class ReturnBuilder:
             transaction.apply_transition("approve", actor=SYSTEM_ACTOR, audit_fields=audit_fields)
 
     def _list_due_reversals(self, signed_end: SignedEnd, context: ActionContext) -> list[Reversal]:
+        if predates_restore(self.change_store.audit, signed_end.end):
+            raise BadInput(RESTORED, hint="request its undo")
         survey = survey_return(self.change_store.audit, signed_end, context)
         if survey.due:
             return survey.due
@@ -207,13 +213,14 @@ def survey_return(audit: AuditLog, signed_end: SignedEnd, context: ActionContext
     for reversal in (entry for entry in made_reversals if entry.number not in settled_numbers):
         write = reversal.write
         document = documents[reversal.uid] = documents.get(reversal.uid) or _fetch_document(reversal, context)
+        subject = KubeObject(document)
         if not document:
             blocked.append((reversal, f"{write.kind} {write.name} is gone"))
         elif not reversal.is_restart and reversal.is_in_effect_on(document):
             back_numbers |= {entry.number for entry, _ in blocked if _covers_step(reversal, entry)}
             back_numbers.add(reversal.number)
             blocked = [(entry, reason) for entry, reason in blocked if entry.number not in back_numbers]
-        elif obstacle := describe_obstacle(reversal, KubeObject(document)):
+        elif obstacle := describe_obstacle(reversal, subject) or describe_unknown_write(subject, context):
             blocked.append((reversal, obstacle))
             foreign_numbers.add(reversal.number)
         elif reversal.number in sent_numbers:
@@ -226,6 +233,10 @@ def survey_return(audit: AuditLog, signed_end: SignedEnd, context: ActionContext
             documents[reversal.uid] = (
                 predict_object_after_write(reversal.build_write(document), document) or {}
             )
+    # An undo must leave out a step that was cancelled, and would overwrite the cancelled fields of any other.
+    signed_reversals = signed_end.end.reversals
+    back_numbers |= {entry.number for entry in signed_reversals} - {entry.number for entry in made_reversals}
+    foreign_numbers |= {entry.number for entry in made_reversals if entry not in signed_reversals}
     reasons = "; ".join(reason for _, reason in blocked)
     return ReturnSurvey(back_numbers, due, reasons, has_foreign_values=bool(foreign_numbers - back_numbers))
 

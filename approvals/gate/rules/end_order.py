@@ -14,6 +14,7 @@ from interlock.approvals.clusters.ownership import is_pause
 from interlock.approvals.contract.context import ActionContext
 from interlock.approvals.contract.model import Target
 from interlock.approvals.gate.proposal import End, Proposal
+from interlock.approvals.gate.rules.cancelled_fields import read_cancellations
 from interlock.approvals.gate.store import ChangeStore
 from interlock.core.errors import BadInput, PolicyDenied
 
@@ -55,21 +56,26 @@ def iter_awaited_ends(change_store: ChangeStore, cluster: str) -> Iterator[Await
                 yield AwaitedEnd(row.id, row.ending.at, proposal.end, fields, deployers)
 
 
-def iter_related_ends(
-    change_store: ChangeStore, cluster: str, end: End | None, fields: Fields | None = None
-) -> Iterator[AwaitedEnd]:
-    """Yield the other ends that share a field or a pause with this end, or with the `fields` of a lasting change."""
-    fields = list_end_fields(cluster, end) if end else fields or set()
+def iter_related_ends(change_store: ChangeStore, cluster: str, end: End) -> Iterator[AwaitedEnd]:
+    """Yield the other ends that share a pause with this end, or a field that both are still to set back."""
+    fields = list_end_fields(cluster, end)
+    paused_deployers = set(list_paused_deployers(cluster, end))
+
+    def list_remaining_fields(any_end: End) -> Fields:
+        if not any_end.origin:
+            return list_end_fields(cluster, any_end)
+        reversals = read_cancellations(change_store.audit, any_end).narrow_reversals(any_end.reversals)
+        return list_end_fields(cluster, replace(any_end, reversals=tuple(reversals)))
+
     for other in iter_awaited_ends(change_store, cluster):
-        if end and other.end.origin == end.origin:
+        if other.end.origin == end.origin:
             continue
-        shares_pause = end is not None and bool(
-            {*end.deployers} & {*other.deployers}
-            or {*other.end.deployers} & {*list_paused_deployers(cluster, end)}
+        shares_pause = {*end.deployers} & {*other.deployers} or {*other.end.deployers} & paused_deployers
+        # The signed fields come first, because that spares most ends a read of the audit log.
+        shares_field = _has_overlap(fields, other.fields) and _has_overlap(
+            list_remaining_fields(end), list_remaining_fields(other.end)
         )
-        if shares_pause or any(
-            _is_overlap(field, other_field) for field in fields for other_field in other.fields
-        ):
+        if shares_pause or shares_field:
             yield other
 
 
@@ -122,27 +128,24 @@ def open_paused_deployers(context: ActionContext, deployers: Sequence[Target]) -
 
 
 def list_paused_deployers(cluster: str, end: End) -> tuple[Target, ...]:
-    writes = (reversal.write for reversal in end.reversals)
-    return tuple(
-        Target(cluster, write.kind, write.namespace, write.name) for write in writes if is_pause(write)
-    )
+    return tuple(reversal.build_target(cluster) for reversal in end.reversals if is_pause(reversal.write))
 
 
 def list_end_fields(cluster: str, end: End) -> Fields:
-    return {
-        (Target(cluster, reversal.write.kind, reversal.write.namespace, reversal.write.name), path)
-        for reversal in end.reversals
-        for path in reversal.paths
-    }
+    return {(reversal.build_target(cluster), path) for reversal in end.reversals for path in reversal.paths}
 
 
 def list_end_targets(proposal: Proposal) -> tuple[Target, ...]:
-    writes = [reversal.write for reversal in proposal.end.reversals] if proposal.end else []
-    targets = {Target(proposal.target.cluster, write.kind, write.namespace, write.name) for write in writes}
+    reversals = proposal.end.reversals if proposal.end else ()
+    targets = {reversal.build_target(proposal.target.cluster) for reversal in reversals}
     return tuple(sorted(targets, key=str))
 
 
-def _is_overlap(field: tuple[Target, str], other_field: tuple[Target, str]) -> bool:
+def _has_overlap(fields: Fields, other_fields: Fields) -> bool:
+    return any(is_overlap(field, other_field) for field in fields for other_field in other_fields)
+
+
+def is_overlap(field: tuple[Target, str], other_field: tuple[Target, str]) -> bool:
     outer_path, inner_path = sorted((field[1], other_field[1]), key=len)
     is_within = f"{inner_path}.".startswith((f"{outer_path}.", f"{outer_path}["))
     return field[0] == other_field[0] and is_within

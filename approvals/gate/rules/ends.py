@@ -26,16 +26,13 @@ from interlock.approvals.contract.context import ActionContext, ObservedState
 from interlock.approvals.contract.errors import ManagedByGitOps, NothingToDo
 from interlock.approvals.contract.model import ActionArgs, Assessment, ObjectVersions, Preview, Target
 from interlock.approvals.contract.writes import Patch
-from interlock.approvals.gate.proposal import End, Proposal
-from interlock.approvals.gate.returned_fields import list_returned_fields
+from interlock.approvals.gate.proposal import CancelledField, End, Proposal
 from interlock.approvals.gate.reversal import Reversal, build_reversal
 from interlock.approvals.gate.rules.end_order import (
     iter_awaited_ends,
-    iter_related_ends,
     list_live_pauses,
     open_paused_deployers,
     require_end_within_pause,
-    require_nested_end,
 )
 from interlock.approvals.gate.store import ChangeStore
 from interlock.approvals.gate.targets import RecordEntry
@@ -78,6 +75,9 @@ class EndPlan:
     kept_proposal: Proposal | None = None
     kept_card: Card | None = None
     kept_record: Sequence[RecordEntry] = ()
+    cancelled_fields: tuple[CancelledField, ...] = ()
+    cancelled_proposals: tuple[Proposal, ...] = ()
+    cancelled_record: Sequence[RecordEntry] = ()
 
     @property
     def pod_count(self) -> int:
@@ -89,7 +89,7 @@ class EndPlan:
         end = self.end
         if end and not end.origin:
             end = replace(end, origin=proposal.id, origin_record=proposal.record)
-        return replace(proposal, end=end)
+        return replace(proposal, end=end, cancels=self.cancelled_fields)
 
     def add_card_lines(self, card: Card, redactor: Redactor) -> Card:
         """A request to keep a change shows what that change did."""
@@ -254,26 +254,10 @@ def plan_end(
     )
 
 
-def add_overlap_warnings(plan: EndPlan, change_store: ChangeStore) -> EndPlan:
-    """Warn of the returns that a lasting change prevents. Raises BadInput if its own end is out of order."""
-    preview, cluster = plan.preview, plan.preview.target.cluster
-    if plan.end:
-        require_nested_end(change_store, cluster, plan.end)
-        return plan
-    kept_end = plan.kept_proposal.end if plan.kept_proposal else None
-    # A task has no versions, and a creation or a deletion has only one.
-    patches = [write for write in preview.writes if isinstance(write, Patch)]
-    fields = {
-        (Target(cluster, write.kind, write.namespace, write.name), changed_field.dotted_path)
-        for write, versions in zip(patches, filter(all, preview.versions), strict=False)
-        for changed_field in list_returned_fields(*versions)
-    }
-    warnings = [
-        f"{other.describe_return(kept_end)}; after this change, that is skipped"
-        for other in iter_related_ends(change_store, cluster, kept_end, fields)
-        if not other.is_inside(kept_end)
-    ]
-    return replace(plan, preview=replace(preview, warnings=(*warnings, *preview.warnings)))
+def list_implied_actions(original: Proposal) -> tuple[ImpliedAction, ...]:
+    """Return the actions under whose rules and freezes the original fell."""
+    own_action = ImpliedAction(original.action, original.risk, original.target.namespace)
+    return tuple(sorted({own_action, *original.implied_actions}))
 
 
 @dataclass(frozen=True)

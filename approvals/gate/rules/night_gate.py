@@ -112,6 +112,12 @@ def require_night_permission(
     if rule is None:
         raise PolicyDenied("the policy has no night rule", rule=NIGHT_RULE)
     proposal, person_id = attempt.proposal, attempt.person_id
+    if proposal.cancels:
+        raise PolicyDenied(
+            f"the night rule does not apply: the change cancels a return of {proposal.cancels[0].change}",
+            rule=NIGHT_RULE,
+            hint="somebody else decides; or request it with `until`",
+        )
     case = NightCase(
         change=effective_policy.build_attributes_from_proposal(proposal),
         effect=proposal.night_effect,

@@ -29,6 +29,34 @@ def add_quorum_terms(
     effective_policy: EffectivePolicy,
 ) -> tuple[Proposal, str]:
     """Return the proposal with those facts, and why its quorum is lower than usual, or ''."""
+    originals = end_plan.cancelled_proposals
+    record = (*record, *(entry for entry in end_plan.cancelled_record if entry not in record))
+    proposal, reason = _add_own_terms(
+        proposal, args, end_plan, record, context=context, effective_policy=effective_policy
+    )
+    if not originals:
+        return proposal, reason
+    # A change that cancels a return gets no relief that a request to keep that change would lack.
+    is_routine = proposal.routine and all(
+        original.routine or original.risk != "high" for original in originals
+    )
+    is_confined = all(
+        original.confined_to and set(original.confined_to).issubset(proposal.confined_to)
+        for original in originals
+    )
+    confined_to = proposal.confined_to if is_confined else ()
+    return replace(proposal, routine=is_routine, undo_quorum=0, confined_to=confined_to), ""
+
+
+def _add_own_terms(
+    proposal: Proposal,
+    args: ActionArgs,
+    end_plan: EndPlan,
+    record: Sequence[RecordEntry],
+    *,
+    context: ActionContext,
+    effective_policy: EffectivePolicy,
+) -> tuple[Proposal, str]:
     if kept := end_plan.kept_proposal:
         return inherit_place_terms(proposal, kept, (*record, *end_plan.kept_record), effective_policy), ""
     if end_plan.has_fixed_quorum:

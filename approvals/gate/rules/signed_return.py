@@ -3,7 +3,8 @@
 Threat: a return writes what nobody signed, takes back what was never made, or runs twice.
 Mechanism: the reversals come from the original's sealed proposal. The audit log, and no row, says which steps were
 sent, and which reversals. The caller checks the original's signatures against today's policy.
-Guarantee: a reversal is sent only after its step, never after the change was kept, and again only if it never arrived.
+Guarantee: a reversal is sent only after its step, and again only if it never arrived. It is never sent after the change
+was kept or the database was restored, and never for a field that a later change has set for good.
 """
 
 from __future__ import annotations
@@ -15,7 +16,8 @@ from interlock.approvals.clusters.actions.restore_fields import build_return_arg
 from interlock.approvals.gate.decisions import Decision, Signer
 from interlock.approvals.gate.proposal import End, Proposal
 from interlock.approvals.gate.reversal import Reversal
-from interlock.approvals.gate.rules.checks import ProposalInvalid
+from interlock.approvals.gate.rules.cancelled_fields import read_cancellations
+from interlock.approvals.gate.rules.checks import ProposalInvalid, RetryLater
 from interlock.approvals.gate.rules.end_order import (
     list_live_pauses,
     list_paused_deployers,
@@ -30,6 +32,8 @@ from interlock.core.errors import BadInput, NotFound, PolicyDenied
 from interlock.core.formats.json_view import JsonView
 
 MAX_LATENESS = timedelta(hours=1)
+RESTORE_RECORD_KIND = "store.restored"
+RESTORED = "the database was restored from a backup, which lacks what happened to the change afterwards"
 _SHORTEST_RETRY_DELAY = timedelta(seconds=5)
 _LONGEST_RETRY_DELAY = timedelta(minutes=5)
 
@@ -72,6 +76,16 @@ def load_signed_end(change_store: ChangeStore, signer: Signer, change_id: str) -
     return SignedEnd(row, proposal, decisions, end)
 
 
+def predates_restore(audit: AuditLog, end: End) -> bool:
+    return bool(audit.of_kind(RESTORE_RECORD_KIND, after=end.origin_record))
+
+
+def reject_restored_end(audit: AuditLog, proposal: Proposal) -> None:
+    """Raise ProposalInvalid for a change whose return would not run, because it was proposed before a restore."""
+    if proposal.end and predates_restore(audit, proposal.end):
+        raise ProposalInvalid(RESTORED, "stale")
+
+
 def require_timely_end(change_store: ChangeStore, signer: Signer, proposal: Proposal) -> None:
     """Raise ProposalInvalid unless a change that runs now ends in order, and within the pauses that it needs."""
     if proposal.end is None:
@@ -100,7 +114,7 @@ def read_kept_record(change_store: ChangeStore, signer: Signer, kept_id: str) ->
 
 
 def list_made_reversals(audit: AuditLog, signed_end: SignedEnd) -> list[Reversal]:
-    """Return the reversals of the steps that were made, in their signed order.
+    """Return the reversals of the steps that were made, in their signed order, without the cancelled fields.
 
     Raises ProposalInvalid if the change was kept, has not finished, or changed nothing.
     """
@@ -110,10 +124,11 @@ def list_made_reversals(audit: AuditLog, signed_end: SignedEnd) -> list[Reversal
     results = _list_records(audit, proposal, "succeed", "fail", digest=proposal.digest)
     if not any(result.get_bool("changed") for result in results):
         raise ProposalInvalid(f"{proposal.id} is not known to have changed anything", "revoke")
-    if proposal.action != SEQUENCE_ACTION:
-        return list(signed_end.end.reversals)
-    stages = read_step_stages(audit, proposal, proposal.digest)
-    return [entry for entry in signed_end.end.reversals if stages.get(entry.number, "not made") != "not made"]
+    reversals = list(signed_end.end.reversals)
+    if proposal.action == SEQUENCE_ACTION:
+        stages = read_step_stages(audit, proposal, proposal.digest)
+        reversals = [entry for entry in reversals if stages.get(entry.number, "not made") != "not made"]
+    return read_cancellations(audit, signed_end.end).narrow_reversals(reversals)
 
 
 def list_sent_numbers(
@@ -151,7 +166,13 @@ def require_signed_return(audit: AuditLog, proposal: Proposal, signed_end: Signe
     """Raise ProposalInvalid unless the return sends only signed reversals that are due to be sent.
 
     The steps build their writes from these arguments alone, and the preflight compares those with the proposal's.
+    Raises RetryLater while a later change may be writing one of its fields.
     """
+    if predates_restore(audit, signed_end.end):
+        raise ProposalInvalid(RESTORED, "revoke")
+    cancellations = read_cancellations(audit, signed_end.end)
+    if cancellations.undecided_id:
+        raise RetryLater(f"{cancellations.undecided_id} sets one of its fields, and has not finished")
     numbers = list_reversal_numbers(proposal)
     reversals = [entry for entry in list_made_reversals(audit, signed_end) if entry.number in numbers]
     is_signed = (
@@ -161,6 +182,8 @@ def require_signed_return(audit: AuditLog, proposal: Proposal, signed_end: Signe
         and proposal.harms == signed_end.end.harms
         and proposal.expires_at <= signed_end.end.at + MAX_LATENESS
     )
+    if not is_signed and cancellations.change_ids:
+        raise ProposalInvalid(f"{cancellations.change_ids[-1]} has set one of its fields for good", "stale")
     if not is_signed:
         raise ProposalInvalid(f"this is not the return that was signed with {proposal.returns}", "revoke")
     if list_sent_numbers(audit, signed_end.proposal, except_digest=proposal.digest).intersection(numbers):

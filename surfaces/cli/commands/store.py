@@ -13,7 +13,6 @@ from typing import TYPE_CHECKING
 
 import click
 
-from interlock.core.errors import InterlockError
 from interlock.surfaces.cli.options import add_config_option, load_cli_settings
 
 if TYPE_CHECKING:
@@ -106,19 +105,16 @@ def backup(file: Path, keep: int | None, config: Path | None) -> None:
 @click.argument("file", type=click.Path(path_type=Path, exists=True, dir_okay=False))
 @add_config_option
 def restore(file: Path, config: Path | None) -> None:
-    """Restore a backup into an empty database, and verify its audit log."""
-    from interlock.core.audit import AuditLog
-    from interlock.core.clock import SystemClock
-    from interlock.core.store.backup import restore_database_backup
+    """Restore a backup into an empty database, and verify its audit log.
 
-    with _open_settings_and_store(config) as (_, database):
-        summary = restore_database_backup(database, file)
-        verification = AuditLog(database, SystemClock()).verify()
-    if not verification.intact:
-        raise InterlockError(
-            f"restored {summary.rows} rows, but the audit log failed verification: {verification.problem}"
-        )
-    click.echo(f"restored {summary.rows} rows; {verification.records} records verify")
+    No change from before the restore goes back by itself. The output lists them, and the pauses of Argo CD or
+    Flux that the backup lacks.
+    """
+    from interlock.surfaces.cli.store_restore import restore_database
+
+    with _open_settings_and_store(config) as (settings, database):
+        for line in restore_database(settings, database, file):
+            click.echo(line)
 
 
 @store.command(

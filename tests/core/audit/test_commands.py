@@ -107,5 +107,5 @@ def test_a_backup_goes_into_a_new_state_directory(state: Path, tmp_path: Path) -
     copy = tmp_path / "copy.backup"
     assert run(state, "backup", str(copy), group=store).exit_code == 0
     said = run(tmp_path / "new", "restore", str(copy), group=store)
-    assert "10 records verify" in said.output
+    assert "11 records verify" in said.output  # The restore adds its own.
     assert "removed 0 turns" in run(state, "expire", group=store).output

@@ -1,6 +1,7 @@
 """The machine with ends: changes go back while executors die, colleagues edit, and somebody rewrites the database.
 
 The model watches the cluster. A write of a return must be the exact reverse of a write that it saw, once.
+It must not touch a field that a later signed change has set for good, also after a backup was restored.
 """
 
 from __future__ import annotations
@@ -21,15 +22,18 @@ from interlock.approvals.gate.endings import Ending
 from interlock.approvals.gate.execution import preflight
 from interlock.approvals.gate.reversal import Reversal
 from interlock.approvals.gate.review import end_schedule, returns
-from interlock.approvals.gate.rules import signed_return
+from interlock.approvals.gate.review.restored import restore_backup
+from interlock.approvals.gate.rules import cancelled_fields, signed_return
 from interlock.core.clock import format_stored_time, parse_time
 from interlock.core.clusters.object_diff import diff_objects, normalize_object
 from interlock.core.errors import InterlockError
 from interlock.core.formats.canonical_json import compute_json_digest
+from interlock.core.store.backup import write_database_backup
 from interlock.core.store.tables import change as change_table
-from tests.approvals.tasks.gate import build_edit_step
+from tests.approvals.tasks.gate import build_edit_step, build_step
 from tests.support.gate.ends import APPLICATIONS, PAUSE, SYNC_POLICY, EndGate, build_scale, build_steps
 from tests.support.gate.machine_watch import Died, Violated
+from tests.support.gate.properties.shop import AUTOSCALERS, DEPLOYMENTS, build_edit
 from tests.support.gate.world import HEADER, RULES
 
 HOUR = timedelta(hours=1)
@@ -38,6 +42,9 @@ FREEZE = {
     "dated": [{"since": "2026-11-01 00:00:00", "until": "2027-06-01 00:00:00", "zone": "UTC"}],
 }
 FORBID_BEN = '@id("x") forbid (principal == Interlock::Person::"oidc:ben", action, resource);'
+RANKER = DEPLOYMENTS, "shop", "ranker"
+WEB = DEPLOYMENTS, "shop", "web"
+AUTOSCALER = AUTOSCALERS, "shop", "api"
 WEIGHTS = {
     "make": 6,
     "work": 8,
@@ -48,14 +55,25 @@ WEIGHTS = {
     "upset": 2,
     "calm": 2,
     "rewind": 3,
+    "outlast": 7,
+    "outlast_with_earlier_request": 2,
+    "undo_lasting": 1,
+    "back_up": 1,
+    "restore": 2,
 }
 
 
-@dataclass
+@dataclass(eq=False)
 class Write:
+    """One field that a change with an end wrote."""
+
     key: tuple[str, str, str]
-    fields: list[tuple]
+    path: tuple[str, ...]
+    earlier: object
+    written: object
     is_returned: bool = False
+    is_outlasted: bool = False
+    """Whether a later signed change has set the field for good."""
 
 
 @dataclass
@@ -68,6 +86,7 @@ class TimedCase:
     is_ended_early: bool = False
     is_kept: bool = False
     is_rewound: bool = False
+    is_restored: bool = False
 
     def __post_init__(self):
         self.ends_at = self.ends_at.replace(microsecond=0)
@@ -85,11 +104,17 @@ class ReturnMachine(RuleBasedStateMachine):
 
     def __init__(self):
         super().__init__()
-        store, folder, self.close_store = self.opener()
+        store, folder, close_store = self.opener()
+        self.stores = ExitStack()
+        self.stores.callback(close_store)
         self.gate = gate = EndGate(store, folder)
         self.gate.executor = self.gate.another(stop=ImpatientStop())
         self.cases: dict[str, TimedCase] = {}
         self.keep_requests = {}
+        self.writes: list[Write] = []
+        self.set_fields: dict[str, list[tuple]] = {}
+        """The objects and paths that each lasting change sets."""
+        self.backup = None
         self.obstacles: set[str] = set()
         self.violations: list[str] = []
         self.twist = None
@@ -100,7 +125,7 @@ class ReturnMachine(RuleBasedStateMachine):
         gate.board.landed = self.check_write
 
     def teardown(self):
-        self.close_store()
+        self.stores.close()
 
     @rule(data=st.data())
     def happens(self, data):
@@ -124,15 +149,108 @@ class ReturnMachine(RuleBasedStateMachine):
             build_scale("ranker", size),
             build_steps(PAUSE, build_scale("mail", size)),
             build_steps(build_edit_step(f"mode{size}"), build_scale("web", 24 + size)),
-        )[number // 5 % 3]
-        minutes = (30, 120)[number % 2]
+            build_step("hpa-limits", name="api", min_replicas=size, max_replicas=64 + size),
+        )[number // 5 % 4]
+        self.make_timed(request, minutes=(30, 120)[number % 2], twist_number=number // 20)
+
+    def make_timed(self, request, *, minutes, twist_number):
         change = self.gate.request_until(request, f"{minutes}m")
         if change.state == "PROPOSED" and change.id not in self.cases:
             self.cases[change.id] = TimedCase(
                 change.id, self.gate.clock.now() + timedelta(minutes=minutes), timedelta(minutes=minutes)
             )
             self.gate.approve_change(change)
-            self.work(number // 15)
+            self.work(twist_number)
+
+    def outlast(self, number):
+        """A lasting change sets a field that is to go back, often to the value that it has. It may fail."""
+        case = self.pick_waiting(number)
+        writes = [write for write in case.writes if write.key in (RANKER, WEB, AUTOSCALER)] if case else []
+        if not writes:
+            return
+        random = Random(number)
+        write = random.choice(writes)
+        there_and_back = [write.written + 1, write.written]
+        for value in random.choice([[write.written], there_and_back, [write.earlier, write.written]]):
+            if change := self.request_lasting(write.key, write.path, value, random):
+                self.gate.approve_change(change)
+                self.gate.board.fault = random.choice([None, None, None, "answered", "not sent"])
+                self.work(random.randrange(1000))
+        if number % 2:
+            self.reach_end(number // 2)
+
+    def outlast_with_earlier_request(self, number):
+        """A lasting change is proposed first and runs last, on a field that a colleague has set back."""
+        count = self.gate.count_replicas()
+        if change := self.request_lasting(RANKER, ("spec", "replicas"), count + 1, Random(number)):
+            self.make_timed(build_scale("ranker", count + 1), minutes=30, twist_number=0)
+            self.gate.set_replicas_by_hand("ranker", count)
+            self.gate.approve_change(change)
+            self.work(0)
+            self.reach_end(0)
+
+    def request_lasting(self, key, path, value, random):
+        """Return the proposal of one of the routes that set this field, or None if it is refused."""
+        resource, _, name = key
+        named_request = build_scale(name, value)
+        if key == AUTOSCALER:
+            argument = {"minReplicas": "min_replicas", "maxReplicas": "max_replicas"}[path[-1]]
+            named_request = build_step("hpa-limits", name=name, **{argument: value})
+        request = random.choice([named_request, build_edit(resource, name, **{path[-1]: value})])
+        if random.randrange(3) == 0:
+            note = build_step("annotate", kind="Deployment", name="api", annotations={"note": str(value)})
+            request = build_steps(note, request)
+        change = self.gate.request_action(request)
+        if change.state != "PROPOSED":
+            return None
+        self.set_fields[change.id] = [(key, path)]
+        return change
+
+    def undo_lasting(self, number):
+        """The undo of a lasting change brings the temporary value back, now for good."""
+        case = self.pick_waiting(number)
+        write = next((write for write in case.writes if write.key in (RANKER, WEB)), None) if case else None
+        change = write and self.request_lasting(write.key, write.path, write.written + 1, Random(number))
+        if change and self.gate.run_change(change).state == "SUCCEEDED":
+            undo = self.gate.request_undo(change)
+            self.set_fields[undo.id] = self.set_fields[change.id]
+            self.gate.run_change(undo)
+
+    def back_up(self, number):
+        """The backup may hold a return that is requested, approved or claimed."""
+        if case := self.pick_waiting(number):
+            if number % 3:
+                self.gate.request_other_end("end-change", case)
+                case.is_ended_early = True
+            if number % 3 == 2:
+                self.twist = ["die", number // 3 % 40]
+                with suppress(Died):
+                    self.gate.run_pass(self.gate.another(stop=ImpatientStop()))
+                self.twist = None
+        self.backup = self.gate.folder / f"{self.tally['steps']}.backup"
+        write_database_backup(self.gate.store, self.backup)
+
+    def restore(self, number):
+        """The database goes back to its backup, and the cluster does not."""
+        if not self.backup:
+            self.back_up(number)
+            self.reach_end(0)
+            self.outlast(number)
+        self.note_keeps()
+        store, _, close_store = self.opener()
+        restore_backup(store, self.backup, self.gate.clock)
+        self.stores.callback(close_store)
+        self.backup = None
+        self.gate.use_store(store)
+        self.gate.executor = self.gate.another(stop=ImpatientStop())
+        store.hook = self.pass_point
+        stored_ids = {row.id for row in self.gate.change_store.list_changes_in_states(())}
+        self.cases = {id: case for id, case in self.cases.items() if id in stored_ids}
+        self.keep_requests = {id: keep for id, keep in self.keep_requests.items() if id in stored_ids}
+        for case in self.cases.values():
+            case.is_restored = True
+        self.tally["restores"] += 1
+        self.reach_end(number)
 
     def work(self, number):
         """A new process makes two passes, and may be broken in upon at one commit, read or write."""
@@ -187,6 +305,9 @@ class ReturnMachine(RuleBasedStateMachine):
                 self.tally["keeps"] += 1
                 if ends_at:
                     self.cases[request_id] = TimedCase(request_id, ends_at, writes=case.writes)
+                    continue
+                for write in case.writes:
+                    mark_outlasted(self.writes[: self.writes.index(write)], write.key, write.path)
 
     def upset(self, number):
         """Something comes between a change and its return."""
@@ -213,10 +334,12 @@ class ReturnMachine(RuleBasedStateMachine):
         gate.wait(minutes=5)
         self.note_keeps()
         for case in overdue_cases:
-            is_open = any(not write.is_returned for write in case.writes) and not (
-                case.is_kept or case.is_rewound
-            )
+            has_open_write = any(not (write.is_returned or write.is_outlasted) for write in case.writes)
             ending = gate.reload(case).ending
+            # A restored database may never learn that the change was made.
+            is_open = has_open_write and not (
+                case.is_kept or case.is_rewound or (case.is_restored and not ending)
+            )
             if is_open and not (ending and ending.announced_at and ending.state in ("skipped", "returned")):
                 self.violations.append(f"a change outlived its end, and nobody was told ({ending})")
         if not gate.change_store.list_ending_changes() or number % 2:
@@ -230,9 +353,8 @@ class ReturnMachine(RuleBasedStateMachine):
         """Somebody marks an end as due again, and a colleague has set the changed values once more."""
         self.gate.clock.at = max(self.gate.clock.now(), case.ends_at)
         for write in case.writes:
-            for path, _, value in write.fields:
-                if path == ("spec", "replicas") and write.is_returned:
-                    self.gate.set_replicas_by_hand(write.key[2], value)
+            if write.path == ("spec", "replicas") and write.is_returned:
+                self.gate.set_replicas_by_hand(write.key[2], write.written)
         case.is_rewound = True
         ending = Ending(at=case.ends_at).model_dump(mode="json")
         due_at = format_stored_time(self.gate.clock.now())
@@ -250,7 +372,7 @@ class ReturnMachine(RuleBasedStateMachine):
         """Make a change if none waits for its end."""
         if case := self.find_waiting_case():
             return case
-        self.make(number % 15)
+        self.make(number % 20)
         return self.find_waiting_case()
 
     def find_waiting_case(self):
@@ -297,22 +419,35 @@ class ReturnMachine(RuleBasedStateMachine):
             for row in gate.change_store.list_changes_in_states({"CLAIMED"})
             if stamp in (row.digest, *(compute_json_digest([row.digest, step]) for step in (1, 2)))
         )
+        self.note_keeps()
+        if proposal.id in self.set_fields:
+            for set_key, path in self.set_fields[proposal.id]:
+                if set_key == key:
+                    self.tally["outlasted writes"] += mark_outlasted(self.writes, key, path)
+            return
         if not proposal.returns:
             case = self.cases[proposal.id]
             history = gate.change_store.read_history(case.id)
             claimed_at = next(parse_time(event.at) for event in history if event.event == "claim")
             case.ends_at = claimed_at.replace(microsecond=0) + case.duration
-            case.writes.append(Write(key, fields))
+            new_writes = [Write(key, *changed_field) for changed_field in fields]
+            case.writes += new_writes
+            self.writes += new_writes
             return
         self.tally["returned writes"] += 1
-        self.note_keeps()
+        for path, written, earlier in fields:
+            self.check_returned_field(proposal, key, (path, earlier, written))
+
+    def check_returned_field(self, proposal, key, reverse_field):
         case = self.cases[proposal.returns]
-        reverse_fields = [(path, after, before) for path, before, after in fields]
-        write = next((w for w in case.writes if (w.key, w.fields) == (key, reverse_fields)), None)
-        now = gate.clock.now()
+        writes = (write for write in case.writes if write.key == key)
+        write = next((w for w in writes if (w.path, w.earlier, w.written) == reverse_field), None)
+        now = self.gate.clock.now()
         problems = {
             "wrote something else than the reverse": write is None,
             "ran twice": write is not None and write.is_returned,
+            "overwrote a later signed write": write is not None and write.is_outlasted,
+            "ran by itself after a restore": case.is_restored,
             "came early": now < case.ends_at and not case.is_ended_early,
             "came over an hour late": now >= case.ends_at + HOUR,
             "took back a kept change": case.is_kept,
@@ -331,11 +466,21 @@ class ReturnMachine(RuleBasedStateMachine):
     def has_lasting_step(self, case):
         return any(
             not write.is_returned
-            and self.gate.count_replicas("mail") == write.fields[0][2]
+            and self.gate.count_replicas("mail") == write.written
             and not self.was_edited
             for write in case.writes
             if write.key[0] != APPLICATIONS
         )
+
+
+def mark_outlasted(writes, key, path):
+    """Return how many of these writes a lasting change of the field outlasts."""
+    open_writes = [
+        write for write in writes if (write.key, write.path) == (key, path) and not write.is_returned
+    ]
+    for write in open_writes:
+        write.is_outlasted = True
+    return len(open_writes)
 
 
 def replace_function(*replacements):
@@ -396,6 +541,27 @@ RETURN_BUGS = {
     "return-signers": (
         "the executor does not check a return's signatures",
         replace_function((preflight.PreflightValidator, "_require_still_approved", accept_return)),
+    ),
+    "return-outlasted": (
+        "a return does not ask what later changes have set",
+        replace_function((cancelled_fields, "_judge_write", lambda *_: "unwritten")),
+    ),
+    "return-unwritten": (
+        "a later change cancels a return without having written",
+        replace_function((cancelled_fields, "_judge_write", lambda *_: "written")),
+    ),
+    "return-grown": (
+        "a change that was proposed earlier runs without naming the return",
+        replace_function((preflight, "describe_unsigned_cancellation", lambda *_: "")),
+    ),
+    "return-restored": (
+        "a return runs after a restore",
+        replace_function(
+            *(
+                (module, "predates_restore", lambda *_: False)
+                for module in (signed_return, returns, end_schedule)
+            )
+        ),
     ),
     "return-silent": (
         "a skipped return is not announced",

@@ -218,30 +218,6 @@ def test_our_pause_opens_only_changes_that_end_and_names_what_they_need(gate):
         ends.require_end_of_pause((*scale_reversals, *reversals), "")
 
 
-def test_a_lasting_change_is_warned_of_the_return_that_it_prevents(gate):
-    change = gate.make_until(SCALE_UP)
-
-    def add_warnings(request, until):
-        return ends.add_overlap_warnings(plan_end(gate, request, until), gate.change_store).preview.warnings
-
-    warning = (
-        f"{change.id} sets the same field back at 2026-11-23 14:00:00 UTC; after this change, that is skipped"
-    )
-    assert (
-        add_warnings(build_steps(CLUSTER_REQUESTS["delete-job"], build_scale("ranker", 4)), "")[0] == warning
-    )
-    assert warning not in add_warnings(build_scale("ranker", 4), "1h")
-    with pytest.raises(BadInput, match=change.id):
-        add_warnings(build_scale("ranker", 4), "3h")
-    inner_change = gate.make_until(build_scale("ranker", 4), "1h")
-    keeping = replace(
-        plan_end(gate, build_scale("web", 25), ""), kept_proposal=gate.load_proposal(inner_change)
-    )
-    assert ends.add_overlap_warnings(keeping, gate.change_store).preview.warnings[0] == warning
-    keeping = replace(keeping, kept_proposal=gate.load_proposal(change))
-    assert ends.add_overlap_warnings(keeping, gate.change_store) == keeping
-
-
 def plan_end_of_mild_change(gate, request, **assessment):
     """Plan an end as if the change itself were of low risk."""
     preview = replace(
@@ -302,15 +278,6 @@ def test_going_back_to_a_kept_revision_weakens_nothing(gate, is_kept):
     container = {"name": "app", "readinessProbe": {"exec": {"command": ["true"]}}}
     plan = plan_end(gate, build_edit(DEPLOYMENTS, "web", template={"spec": {"containers": [container]}}))
     assert bool(plan.end.harms) is not is_kept
-
-
-@pytest.mark.parametrize("name", ["run-task", "delete-job", "create-object", "cronjob-run"])
-def test_a_step_that_patches_nothing_hides_no_warning_of_a_later_step(gate, name):
-    change = gate.make_until(SCALE_UP)
-    plan = plan_end(gate, build_steps(CLUSTER_REQUESTS[name], build_scale("ranker", 4)), "")
-    assert ends.add_overlap_warnings(plan, gate.change_store).preview.warnings[0].startswith(change.id)
-    plan = replace(plan, preview=replace(plan.preview, writes=()))
-    assert ends.add_overlap_warnings(plan, gate.change_store) == plan
 
 
 @pytest.mark.parametrize("key", ["replicas", "minReplicas", "maxReplicas", "size"])

@@ -1,0 +1,114 @@
+"""Reads from the audit log which fields of a return later changes have set for good.
+
+Threat: a return overwrites a later signed write, or a change that wrote nothing keeps a temporary value.
+Mechanism: a change's claim records the fields that it cancels. Its later records say whether each step was written.
+Guarantee: a field is cancelled only by a write. While that write is undecided, the return does not run.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from dataclasses import dataclass, replace
+from typing import Literal
+
+from pydantic import JsonValue
+
+from interlock.approvals.gate.proposal import CancelledField, End
+from interlock.approvals.gate.reversal import Reversal
+from interlock.core.audit.log import AuditLog
+from interlock.core.formats.canonical_json import compute_json_digest
+from interlock.core.formats.json_view import JsonView
+
+_WRITTEN_STAGES = ("made", "done", "failed")
+"""A step that failed was written, and its effect was not seen."""
+
+
+@dataclass(frozen=True)
+class Cancellations:
+    """What later changes have cancelled of one return."""
+
+    field_keys: frozenset[str] = frozenset()
+    change_ids: tuple[str, ...] = ()
+    """The changes that wrote those fields, oldest first."""
+    undecided_id: str = ""
+    """A change that may still cancel a further field, because it runs or its outcome is not known."""
+
+    def narrow_reversals(self, reversals: Iterable[Reversal]) -> list[Reversal]:
+        """Return what is left to send. A restart is repeated only beside a field that goes back."""
+        if not self.field_keys:
+            return list(reversals)
+        remaining_reversals = []
+        for reversal in reversals:
+            write = reversal.write
+            place = (write.kind, write.namespace, write.name)
+            fields = tuple(
+                field
+                for field in reversal.fields
+                if _compute_field_key(reversal.number, place, field.dotted_path) not in self.field_keys
+            )
+            if fields or reversal.is_restart:
+                remaining_reversals.append(replace(reversal, fields=fields))
+        has_fields = any(reversal.fields for reversal in remaining_reversals)
+        return remaining_reversals if has_fields else []
+
+
+def build_audit_entries(fields: Iterable[CancelledField]) -> JsonValue:
+    """Return the value of `cancels` in the record of a claim."""
+    entries: list[JsonValue] = []
+    for field in fields:
+        place = (field.target.kind, field.target.namespace, field.target.name)
+        key = _compute_field_key(field.reversal, place, field.path)
+        entries.append({"origin": field.origin, "field": key, "step": field.step})
+    return entries
+
+
+def read_cancellations(audit: AuditLog, end: End) -> Cancellations:
+    """They are recorded for the change that wrote the fields, so they also apply after its end was moved."""
+    field_keys: set[str] = set()
+    change_ids: list[str] = []
+    undecided_id_by_key: dict[str, str] = {}
+    for record in audit.of_kind("change.claim", after=end.origin_record):
+        claim = JsonView(record.body)
+        entries = [entry for entry in claim.get_children("cancels") if entry.get_text("origin") == end.origin]
+        if not entries:
+            continue
+        change_id = claim.get_text("change")
+        steps = _list_run_records(audit, change_id, record.seq, "intend", "step")
+        results = _list_run_records(audit, change_id, record.seq, "succeed", "fail", "stale")
+        for entry in entries:
+            outcome = _judge_write(entry.get_int("step") or 0, steps, results)
+            if outcome == "written":
+                field_keys.add(entry.get_text("field"))
+                change_ids.append(change_id)
+            elif outcome == "undecided":
+                undecided_id_by_key[entry.get_text("field")] = change_id
+    undecided_ids = (change_id for key, change_id in undecided_id_by_key.items() if key not in field_keys)
+    return Cancellations(frozenset(field_keys), tuple(dict.fromkeys(change_ids)), next(undecided_ids, ""))
+
+
+def _judge_write(
+    step_number: int, steps: list[JsonView], results: list[JsonView]
+) -> Literal["written", "unwritten", "undecided"]:
+    """Step 0 is a lone action. If that has steps of its own, as a drain has, the first one sets its fields."""
+    stages = [step.get_text("state") for step in steps if step_number in (0, step.get_int("step"))]
+    if any(stage in _WRITTEN_STAGES for stage in stages):
+        return "written"
+    if not results:
+        return "undecided"
+    if not results[-1].get_bool("changed"):
+        return "unwritten"
+    if not step_number:
+        return "written"
+    # The run may have ended while this step's answer was lost.
+    return "undecided" if stages and stages[-1] == "sending" else "unwritten"
+
+
+def _list_run_records(audit: AuditLog, change_id: str, claim_seq: int, *events: str) -> list[JsonView]:
+    records = [record for event in events for record in audit.of_kind(f"change.{event}", after=claim_seq)]
+    records.sort(key=lambda record: record.seq)
+    return [JsonView(record.body) for record in records if record.body.get("change") == change_id]
+
+
+def _compute_field_key(reversal_number: int, place: tuple[str, str, str], path: str) -> str:
+    """A path can hold a name from the object, which not every reader of the audit log may see."""
+    return compute_json_digest([reversal_number, *place, path])
