@@ -342,7 +342,6 @@ def describe_requested_action(change: Change) -> str:
         return format_title(change)
     if change.action == END_ACTION:
         return f"end {quote_earlier_request(change.earlier_request)}"
-    target = change.card.target if change.card else change.target
     if change.card and (preview := change.card.preview):
         draft_phrase = f"open a pull request that edits {format_count(len(preview.files), 'file')}"
         return (
@@ -352,14 +351,25 @@ def describe_requested_action(change: Change) -> str:
         )
     if change.action == "steps":
         return _describe_steps(change) or "run several steps"
-    name = str(change.args.get("name") or "")
-    is_named_in_target = any(f"{prefix}{name} in " in target for prefix in "/ ")
-    if not name or not is_named_in_target:
-        name = target.removeprefix("tasks ")
+    name = _name_target(change)
     if change.action in _PHRASE_BY_ACTION:
         return _format_phrase(change.action, JsonView(change.args), name)
     title = change.card.title if change.card else change.action
     return f"{title[:1].lower()}{title[1:]}: {name}"
+
+
+def _name_target(change: Change) -> str:
+    """Return the name in the request, or else the whole target. The card's is sealed, and prevails if the two differ."""
+    if change.card and change.card.target != change.target:
+        return change.card.target
+    args = JsonView(change.args)
+    if change.action == "run-task" and args.get_text("task"):
+        return f"{change.namespace}/{args.get_text('task')} in {change.cluster}"
+    if (
+        change.action == "restart-statefulset-pod"
+    ):  # Its request names the StatefulSet, and its target the pod.
+        return change.target
+    return args.get_text("name") or change.target
 
 
 def _describe_steps(change: Change) -> str:

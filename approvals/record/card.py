@@ -25,12 +25,13 @@ from interlock.approvals.record.card_findings import (
     redact_findings,
 )
 from interlock.approvals.record.differences import CardDifference, format_difference_lines
-from interlock.approvals.record.earlier_rows import add_card_differences
+from interlock.approvals.record.earlier_rows import add_typed_card_fields
 from interlock.approvals.record.masked_diff import list_card_differences
 from interlock.approvals.sequences.arguments import SequenceArgs, parse_steps
 from interlock.core.assessment.model import ChangeFinding
 from interlock.core.clock import format_stored_time, parse_time
 from interlock.core.clusters.object_diff import escape_invisible_chars
+from interlock.core.clusters.relations import UNREAD_RELATION, Dependant
 from interlock.core.drafts.preview import ChangePreview
 from interlock.core.policy.changes import ApprovalRequirements
 from interlock.core.redaction import Redactor
@@ -39,6 +40,13 @@ from interlock.core.text.wording import format_count, join_first_names, shorten_
 
 DIGEST_DISPLAY_LENGTH = 12
 """Number of digest characters that every surface shows, so that people can compare two digests by eye."""
+_STORED_ONLY_KEYS = (
+    "differences",
+    "return_differences",
+    "unread_radius_indexes",
+    "is_manager_unchecked",
+    "quorum_without_night",
+)
 
 
 @dataclass(frozen=True)
@@ -79,6 +87,12 @@ class Card:
     """How long the change lasts, in words, if its end is a duration."""
     return_differences: tuple[CardDifference, ...] = ()
     """What is written at the end."""
+    unread_radius_indexes: tuple[int, ...] = ()
+    """The lines of `radius` that only say that a kind of object was not read."""
+    is_manager_unchecked: bool = False
+    """Whether `owner` only says that the cluster names no tool, and that no code was searched."""
+    quorum_without_night: str = ""
+    """If `quorum` offers the night rule, the rule that is left once a second requester joins."""
 
     @property
     def diff(self) -> tuple[str, ...]:
@@ -132,13 +146,16 @@ class Card:
         document = self._dump_shared_fields()
         document["differences"] = _dump_differences(self.differences)
         document["return_differences"] = _dump_differences(self.return_differences)
+        document["unread_radius_indexes"] = list(self.unread_radius_indexes)
+        document["is_manager_unchecked"] = self.is_manager_unchecked
+        document["quorum_without_night"] = self.quorum_without_night
         return document
 
     def _dump_shared_fields(self) -> dict[str, JsonValue]:
         document: dict[str, JsonValue] = {
             key: list(field_value) if isinstance(field_value, tuple) else field_value
             for key, field_value in vars(self).items()
-            if key not in ("preview", "findings", "differences", "return_differences")
+            if key not in ("preview", "findings", *_STORED_ONLY_KEYS)
         }
         document["need"] = deepcopy(dict(self.need))
         for key in ("related", "owner_groups", "ended_namespaces", "ends_at", "ends_after"):
@@ -214,13 +231,18 @@ def build_approval_card(
 
     findings = redact_findings(preview.assessment.findings, redactor)
     warnings = (*list_warning_sentences(findings), *map(redact_text, preview.warnings))
+    radius_lines = _describe_blast_radius(preview.radius)
+    dependants = preview.radius.dependants
+    unread_lines = {_describe_dependant(entry) for entry in dependants if entry.relation == UNREAD_RELATION}
     return Card(
         title=action.title,
         target=redact_text(str(preview.target)),
         risk=proposal.risk,
         args=tuple(map(redact_text, _list_argument_lines(action, args))),
         differences=list_card_differences(preview.diff, redactor),
-        radius=tuple(map(redact_text, _describe_blast_radius(preview.radius))),
+        radius=tuple(map(redact_text, radius_lines)),
+        unread_radius_indexes=tuple(index for index, line in enumerate(radius_lines) if line in unread_lines),
+        is_manager_unchecked=preview.owner is None and bool(preview.ownership_caveat),
         owner=redact_text(_describe_target_manager(preview)),
         warnings=tuple(dict.fromkeys(warnings)),
         findings=findings,
@@ -276,7 +298,7 @@ def parse_stored_card(document: Mapping[str, JsonValue]) -> Card:
 
     Raises ValueError if the document is not a valid card. Anyone who can insert rows can store any content.
     """
-    card = _get_card_type_adapter().validate_python(add_card_differences(document))
+    card = _get_card_type_adapter().validate_python(add_typed_card_fields(document))
     parse_time(card.expires_at)
     return card
 
@@ -346,5 +368,8 @@ def _describe_blast_radius(radius: BlastRadius) -> list[str]:
     if radius.replicas_left is not None:
         lines.append(f"{radius.replicas_left} ready replicas left meanwhile, at worst")
     lines += [f"disruption budget {budget.name} allows {budget.allowed} now" for budget in radius.budgets]
-    lines += [f"{dependant.subject}: {dependant.relation}" for dependant in radius.dependants]
-    return [*lines, *radius.notes]
+    return [*lines, *map(_describe_dependant, radius.dependants), *radius.notes]
+
+
+def _describe_dependant(dependant: Dependant) -> str:
+    return f"{dependant.subject}: {dependant.relation}"

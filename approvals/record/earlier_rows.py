@@ -28,6 +28,9 @@ _NOTHING = "(nothing)"
 _STEP_HEADING = re.compile(r"(?:back from )?step (?P<number>\d{1,4}), (?P<action>\S+) ")
 _TASK_PATHS = ("Job", "Call", "Target")
 _LINE_KEYS = ("diff", "steps", "return_diff")
+_UNREAD_RELATION = "are not held here, so nothing is known of them"
+_UNCHECKED_MANAGER = "nothing that the cluster names; no code was looked at"
+_NIGHT_OFFER = "; or the requester alone, under the night rule, while the alert fires"
 _CAUSE_BY_NOTE: Mapping[str, Cause] = {
     "applied and read back": "applied",
     "every step was applied and read back": "applied",
@@ -93,13 +96,18 @@ def parse_ended_jobs(text: str) -> tuple[EndedJob, ...]:
     return tuple(jobs)
 
 
-def add_card_differences(card: object) -> object:
-    """Return a card with differences in place of its lines. A card's documented JSON has such lines too."""
+def add_typed_card_fields(card: object) -> object:
+    """Return a card with the fields that only its lines tell. A card's documented JSON has such lines too."""
     if not isinstance(card, dict) or "differences" in card:
         return card
     fields: dict[str, object] = {key: value for key, value in card.items() if key not in _LINE_KEYS}
     fields["differences"] = _parse_lines(card, card.get("diff"))
     fields["return_differences"] = _parse_lines(card, card.get("return_diff", []))
+    radius = enumerate(JsonView(card).get_string_list("radius"))
+    fields["unread_radius_indexes"] = [index for index, line in radius if line.endswith(_UNREAD_RELATION)]
+    fields["is_manager_unchecked"] = card.get("owner") == _UNCHECKED_MANAGER
+    quorum, night_offer, _ = JsonView(card).get_text("quorum").partition(_NIGHT_OFFER)
+    fields["quorum_without_night"] = quorum if night_offer else ""
     return fields
 
 

@@ -210,12 +210,11 @@ def test_the_headline_of_a_task_lists_its_parameters(change):
         'value: (nothing) -> "48mb"',
         'Job: (nothing) -> "sha256:ab"',
     )
-    task = replace_card(
-        replace(change, action="run-task"),
-        differences=parse_diff_lines(lines, is_task=True),
-        target="tasks redis",
+    change = replace(change, action="run-task", args={"task": "redis"})
+    task = replace_card(change, differences=parse_diff_lines(lines, is_task=True))
+    assert summarize_request(task, NAMES).headline.endswith(
+        "task shop/redis in prod: setting maxmemory and value 48mb"
     )
-    assert summarize_request(task, NAMES).headline.endswith("task redis: setting maxmemory and value 48mb")
 
 
 def test_every_surface_leads_with_the_worst_finding_and_shows_it_once(change):

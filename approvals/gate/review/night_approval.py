@@ -27,7 +27,7 @@ from interlock.approvals.gate.rules.night_gate import (
     require_night_permission,
 )
 from interlock.approvals.gate.store import ChangeStore, ChangeTransaction
-from interlock.approvals.record.card import Card
+from interlock.approvals.record.card import Card, parse_stored_card
 from interlock.approvals.record.night_approvals import (
     NightApproval,
     NightReview,
@@ -38,7 +38,6 @@ from interlock.approvals.record.night_approvals import (
 )
 from interlock.core.clock import format_stored_time
 from interlock.core.errors import BadInput, InterlockError, NotFound, PolicyDenied
-from interlock.core.formats.json_view import JsonView
 from interlock.core.policy.night_rule import FiringAlert
 from interlock.core.redaction import Redactor
 from interlock.core.text.invisible_chars import escape_invisible_chars
@@ -68,13 +67,22 @@ def add_night_offer(
         gate.require_permission(attempt, effective_policy, gate.list_firing_alerts(proposal))
     except InterlockError:
         return card
-    return replace(card, quorum=f"{card.quorum}; {_NIGHT_OFFER}", need={**card.need, "night_rule": True})
+    return replace(
+        card,
+        quorum=f"{card.quorum}; {_NIGHT_OFFER}",
+        quorum_without_night=card.quorum,
+        need={**card.need, "night_rule": True},
+    )
 
 
 def remove_night_offer(stored_card: dict[str, JsonValue]) -> dict[str, JsonValue]:
-    card = JsonView(stored_card)
-    need = {name: value for name, value in card.get_child("need").raw.items() if name != "night_rule"}
-    return stored_card | {"quorum": card.get_text("quorum").removesuffix(f"; {_NIGHT_OFFER}"), "need": need}
+    card = parse_stored_card(stored_card)
+    need = {name: value for name, value in card.need.items() if name != "night_rule"}
+    return stored_card | {
+        "quorum": card.quorum_without_night or card.quorum,
+        "quorum_without_night": "",
+        "need": need,
+    }
 
 
 def record_night_approval(

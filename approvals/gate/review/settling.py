@@ -6,6 +6,7 @@ from pydantic import JsonValue
 
 from interlock.approvals.gate.endings import Settlement
 from interlock.approvals.gate.store import ChangeRow, ChangeTransaction
+from interlock.approvals.record.outcome import CAUSE_FIELD
 from interlock.core.errors import BadInput
 
 
@@ -34,6 +35,7 @@ def _record_outcome(transaction: ChangeTransaction, actor: str, *, is_applied: b
         "verified": False,
         "evidence": f"a person settled it: {reason}",
         "inverse": None,
+        CAUSE_FIELD: "other",
     }
     transaction.apply_transition(
         "succeed" if is_applied else "fail",

@@ -15,7 +15,6 @@ from urllib.parse import quote
 
 from pydantic import JsonValue
 
-from interlock.approvals.contract.action import CODE_NOT_CHECKED_NOTE
 from interlock.approvals.contract.model import BINDING_ARG
 from interlock.approvals.gate.states import TransitionNotAllowed
 from interlock.approvals.record.card import Card
@@ -320,7 +319,7 @@ def _render_differences(card: Card, summary: RequestSummary) -> Html:
 def _render_card_details(change: Change, card: Card, view: ChangePageView) -> Html:
     manager = (
         "Not known: the cluster names no tool, and no code was searched"
-        if card.owner == CODE_NOT_CHECKED_NOTE
+        if card.is_manager_unchecked
         else card.owner
     )
     conditions = render_definition_list(

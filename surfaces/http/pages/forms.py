@@ -15,7 +15,6 @@ from urllib.parse import quote
 from interlock.approvals.record.card import Card
 from interlock.approvals.record.changes import Change
 from interlock.core.clock import parse_time
-from interlock.core.clusters.relations import UNREAD_RELATION
 from interlock.core.errors import BadInput, InterlockError, PolicyDenied, Unauthenticated
 from interlock.core.text.wording import (
     capitalize_sentence,
@@ -158,8 +157,8 @@ def render_decision_section(change: Change, view: ChangePageView) -> Html:
 
 def _render_risk_and_effect(card: Card) -> Html:
     """Render what must be in sight whenever the Approve button is. The page repeats it in full."""
-    known_lines = [line for line in card.radius if not line.endswith(UNREAD_RELATION)]
-    gaps = ["some effects are unknown"] if len(known_lines) < len(card.radius) else []
+    known_lines = [line for index, line in enumerate(card.radius) if index not in card.unread_radius_indexes]
+    gaps = ["some effects are unknown"] if card.unread_radius_indexes else []
     effect = summarize_impact([*known_lines, *gaps])
     if card.findings:
         effect = shorten_with_ellipsis(card.findings[0].format_sentence(), _MAX_EFFECT_LENGTH)

@@ -5,6 +5,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from interlock.approvals.clusters.job_endings import EndedJob, JobEnding
+from interlock.approvals.record.card import parse_stored_card
 from interlock.approvals.record.card_restriction import parse_card_restriction
 from interlock.approvals.record.earlier_rows import add_followed_jobs, parse_diff_lines
 from interlock.approvals.record.follow_ups import FollowUp, Milestone
@@ -112,3 +113,18 @@ def test_an_earlier_restriction_hides_the_values_in_every_field(gate):
 @given(st.lists(st.lists(st.sampled_from(["a", ": ", " -> ", '"', "(nothing)", "1", " "])).map("".join)))
 def test_every_earlier_line_is_shown_exactly_as_it_was_signed(lines):
     assert [difference.line for difference in parse_diff_lines(lines, lines[:1])] == lines
+
+
+def test_an_earlier_card_tells_what_was_not_read_and_its_rule_without_the_night(gate):
+    card = parse_stored_card(
+        gate.scale().card.to_json()
+        | {
+            "radius": ["3 pods", "services: are not held here, so nothing is known of them"],
+            "owner": "nothing that the cluster names; no code was looked at",
+            "quorum": "2 people; or the requester alone, under the night rule, while the alert fires",
+        }
+    )
+    assert card.unread_radius_indexes == (1,)
+    assert card.is_manager_unchecked
+    assert card.quorum_without_night == "2 people"
+    assert parse_stored_card(card.to_stored_json()) == card
