@@ -183,7 +183,7 @@ class IncidentClient:
         """
         fix_text = self._runtime.redactor.clean_text(" ".join(text.split()))
         if not fix_text or len(fix_text) > MAX_FIX_CHARACTERS:
-            raise BadInput(f"say what fixed it in 1 to {MAX_FIX_CHARACTERS} characters")
+            raise BadInput(f"say what was changed, in 1 to {MAX_FIX_CHARACTERS} characters")
         id = self.get_whole(principal, id).id
         fix = Fix(fix_text, "person", principal.id).to_json()
 

@@ -1,10 +1,7 @@
-"""Finds the fix that ended an incident.
+"""Finds what was changed before an incident ended. The record calls that its fix, but nothing says what ended it.
 
-The fix consists of the changes that Interlock executed in the incident's thread or for its objects. Without
-any, it is a change that only coincides in time, and is labeled accordingly. A fix that a person wrote takes
-priority over both and is not overwritten.
-
-A change that ran after the incident's end is left out.
+These are the changes that Interlock made in the incident's thread or for its objects, with the changes of others that
+their verdicts list. Without any, it is the cluster's last change of those objects. What a person wrote is not overwritten.
 """
 
 from __future__ import annotations
@@ -20,20 +17,23 @@ from interlock.agent.answers.answer import Answer
 from interlock.agent.incidents.causes import build_alert_scope
 from interlock.agent.incidents.incident import Incident
 from interlock.agent.investigation.names import parse_object_ref
-from interlock.approvals.record.follow_ups import FollowUpStore, SymptomToEnd
+from interlock.approvals.record.follow_ups import FollowUp, FollowUpStore
 from interlock.approvals.record.request_phrases import describe_change_request, unwrap_pull_request_action
 from interlock.approvals.sequences.request_steps import list_request_steps
 from interlock.core.clock import format_time, parse_time
 from interlock.core.errors import InterlockError
 from interlock.core.formats.json_view import view_json
 from interlock.core.identity import Principal
+from interlock.core.text.wording import join_first_names
 
 if TYPE_CHECKING:
     from interlock.agent.incidents.answers import IncidentServices
     from interlock.approvals.record.changes import Change
 
+FIX_PREFIX = "changed before it ended: "
 TOOL = "recent_changes"
 MAX_LOOKBACK_MINUTES = 43_200
+_MAX_FOREIGN_CHANGES = 5
 _CLOCK_TOLERANCE = timedelta(seconds=2)
 _CONTROLLER_EVENT_REASON = "ScalingReplicaSet"
 """The reason of events from the Deployment controller. These events only repeat the line of the rollout."""
@@ -41,10 +41,9 @@ _CONTROLLER_EVENT_REASON = "ScalingReplicaSet"
 
 @dataclass(frozen=True)
 class Fix:
-    """The fix that ended an incident.
+    """What was changed before an incident ended.
 
-    `source` shows how reliable it is: a person's statement, an executed change, or a cluster change that
-    happened before the end.
+    `source` is a person's statement, Interlock's record of changes, or the cluster.
     """
 
     text: str
@@ -59,12 +58,7 @@ class Fix:
 
 
 def describe_fix(fix: Mapping[str, JsonValue]) -> str:
-    """Describe a fix in one line.
-
-    The wording shows whether the fix is certain or only coincided with the end of the incident.
-    """
-    prefix = "changed before it ended" if fix["source"] == "cluster" else "fixed by"
-    return f"{prefix}: {fix['text']}"
+    return f"{FIX_PREFIX}{fix['text']}"
 
 
 def list_incident_changes(
@@ -112,111 +106,108 @@ def describe_fix_change(change: Change) -> str:
     return f"{describe_change_request(change.action, change.args)} ({change.id})"
 
 
+def describe_changes(changes: Sequence[Change]) -> str:
+    """Name our changes, and those of others that their verdicts list."""
+    foreign_changes: dict[str, None] = {}
+    for change in changes:
+        foreign_changes |= dict.fromkeys(change.follow_up.foreign_changes if change.follow_up else ())
+    foreign_text = join_first_names([*reversed(foreign_changes)], _MAX_FOREIGN_CHANGES)
+    return "; ".join(filter(None, [*map(describe_fix_change, changes), foreign_text]))
+
+
+def find_made_time(change: Change) -> datetime | None:
+    """Return when a change reached its target, or None if it has not. A pull request does so when it is synced."""
+    follow_up = change.follow_up or FollowUp()
+    if change.outcome and change.outcome.pull_request:
+        return follow_up.find_stage_time("synced")
+    if change.outcome and change.outcome.changed is False:
+        return None
+    # The follow-up never dates a write after its own clock, which in the demo is that of the recording.
+    return min(filter(None, [change.written_at, follow_up.changed_at]), default=None)
+
+
+def select_changes_before(changes: Sequence[Change], ended_at: datetime) -> list[Change]:
+    """Return the changes that were made before an end, and before the measured end of their own symptom."""
+    start_by_id = {change.id: _find_effect_start(change) for change in changes}
+    earlier_changes = [
+        change for change in changes if start_by_id[change.id] and not _is_late(change, ended_at)
+    ]
+    return sorted(earlier_changes, key=lambda change: start_by_id[change.id] or change.requested_at)
+
+
 def build_executed_fix(
     runtime: IncidentServices, incident: Incident, changes: Sequence[Change], answer: Answer
 ) -> Fix | None:
-    """Name those of the incident's changes that may have ended it, the thread's first. None if there are none.
+    """Name those of the incident's changes that were made before it ended. None if there are none.
 
-    `changes` are oldest first. One from another conversation counts only if it concerns an object that
-    the alerts or `answer`, the answer of the triage, name. If the answer names none, a good verdict is enough.
-    Without a good verdict, the changes only coincide with the incident's end.
+    One from another conversation counts only if it concerns an object that the alerts or `answer`, the answer of the
+    triage, name.
     """
     subject_names = _collect_subject_names(incident, answer)
-    thread_changes = []
-    other_changes = []
-    for change in _select_possible_fixes(runtime, incident, changes):
-        needs_no_subject = not subject_names or (has_good_verdict(change) and not answer.about)
-        if change.conversation == incident.thread_conversation:
-            thread_changes.append(change)
-        elif needs_no_subject or not subject_names.isdisjoint(_collect_change_names(runtime, change)):
-            other_changes.append(change)
-    fix_changes = [*thread_changes, *other_changes]
-    is_confirmed = any(map(has_good_verdict, fix_changes))
-    if is_confirmed:  # A change that was meant to end nothing gets no share of the credit.
-        follow_ups = FollowUpStore(runtime.store, runtime.clock)
-        fix_changes = [change for change in fix_changes if follow_ups.get(change.id)[1] != SymptomToEnd()]
-    return build_fix_from_changes(fix_changes, "change" if is_confirmed else "cluster")
+    related_changes = []
+    for change in _select_incident_changes(incident, changes):
+        is_in_thread = change.conversation == incident.thread_conversation
+        if is_in_thread or not subject_names or subject_names & _collect_change_names(runtime, change):
+            related_changes.append(change)
+    return build_fix_from_changes(related_changes)
 
 
 def infer_incident_fix(
     runtime: IncidentServices, incident: Incident, principal: Principal, answer: Answer
 ) -> Fix | None:
-    """Return the fix that ended a resolved incident, or None if no record shows one.
+    """Return what was changed before a resolved incident ended, or None if no record shows anything.
 
     `answer` is the answer of its triage.
     """
     changes = list_incident_changes(runtime, incident, principal)
-    changes = [change for change in changes if not has_run_before_recurrence(runtime, incident, change)]
+    changes = [change for change in changes if not has_run_before_recurrence(incident, change)]
     if executed_fix := build_executed_fix(runtime, incident, changes, answer):
         return executed_fix
     if cluster_fix := _find_cluster_fix(runtime, incident, principal, answer, changes):
         return cluster_fix
-    return build_fix_from_changes(_select_possible_fixes(runtime, incident, changes), "cluster")
+    return build_fix_from_changes(_select_incident_changes(incident, changes))
 
 
-def has_good_verdict(change: Change) -> bool:
-    return change.follow_up is not None and change.follow_up.stage in ("gone", "held")
-
-
-def build_fix_from_changes(changes: Sequence[Change], source: Literal["change", "cluster"]) -> Fix | None:
+def build_fix_from_changes(changes: Sequence[Change]) -> Fix | None:
     if not changes:
         return None
     requesters = dict.fromkeys(requester for change in changes for requester in change.requesters)
-    text = "; ".join(map(describe_fix_change, changes))
-    return Fix(text, source, ", ".join(requesters), tuple(change.id for change in changes))
+    return Fix(
+        describe_changes(changes), "change", ", ".join(requesters), tuple(change.id for change in changes)
+    )
 
 
-def _select_possible_fixes(
-    runtime: IncidentServices, incident: Incident, changes: Sequence[Change]
-) -> list[Change]:
-    changes = [change for change in changes if not has_run_before_recurrence(runtime, incident, change)]
-    if incident.resolved_at is None:
-        return [change for change in changes if change.follow_up and change.follow_up.stage == "held"]
-    possible_fixes = filter(_is_possible_fix, changes)
-    return [change for change in possible_fixes if not _find_late_write(runtime, incident, change)]
-
-
-def has_run_before_recurrence(runtime: IncidentServices, incident: Incident, change: Change) -> bool:
+def has_run_before_recurrence(incident: Incident, change: Change) -> bool:
     if incident.recurred_at is None:
         return False
-    written_at = FollowUpStore(runtime.store, runtime.clock).find_write_time(change.id)
-    merged_at = change.follow_up.find_stage_time("merged", "synced") if change.follow_up else None
-    return (merged_at or written_at or change.requested_at) < incident.recurred_at
+    return (_find_effect_start(change) or change.requested_at) < incident.recurred_at
 
 
-def _find_late_write(runtime: IncidentServices, incident: Incident, change: Change) -> datetime | None:
-    """Return when a change ran, if the incident or its symptom had ended by then."""
-    follow_ups = FollowUpStore(runtime.store, runtime.clock)
-    written_at = follow_ups.find_write_time(change.id)
-    ended_at = incident.ended_at
-    if ended_at and ended_at < incident.opened_at:  # the sender's clock is behind ours
-        ended_at = incident.resolved_at
-    if written_at is None or ended_at is None:
-        return None
-    progress, _ = follow_ups.get(change.id)
-    follow_up = change.follow_up or progress
-    written_at = min(written_at, follow_up.changed_at or written_at)
-    if follow_up.gone_at:
-        return written_at if written_at > ended_at else None
-    written_at = follow_up.find_stage_time("merged") or written_at
-    was_seen_ended = progress.present_state is not None and progress.present_state.has_ended
-    is_late = follow_up.ran_after_recovery or (was_seen_ended and not follow_up.has_bad_verdict)
-    return written_at if is_late or written_at > ended_at else None
+def _select_incident_changes(incident: Incident, changes: Sequence[Change]) -> list[Change]:
+    ended_at = _find_incident_end(incident)
+    changes = [change for change in changes if not has_run_before_recurrence(incident, change)]
+    return select_changes_before(changes, ended_at) if ended_at else []
 
 
-def _is_possible_fix(change: Change) -> bool:
-    """Return whether a change took effect, and nothing shows that something else ended the symptom.
+def _find_incident_end(incident: Incident) -> datetime | None:
+    is_sender_behind = incident.ended_at is not None and incident.ended_at < incident.opened_at
+    return incident.resolved_at if is_sender_behind else incident.ended_at
 
-    A pull request has no effect before it is merged. A failed change counts once a later one has completed it.
-    """
-    follow_up = change.follow_up
-    if follow_up is None:
-        return change.state == "SUCCEEDED" and not (change.outcome and change.outcome.pull_request)
-    if follow_up.gone_at and follow_up.stage != "not_helped":
-        return True
-    if follow_up.replaced_by or follow_up.is_symptom_gone:
-        return False
-    return follow_up.stage not in ("opened", "closed", "not_helped")
+
+def _find_effect_start(change: Change) -> datetime | None:
+    """A pull request can act from its merge on, before its sync is seen."""
+    merged_at = change.follow_up.find_stage_time("merged") if change.follow_up else None
+    return merged_at or find_made_time(change)
+
+
+def _is_late(change: Change, ended_at: datetime) -> bool:
+    """A merge is noticed minutes later, so its time is not compared with a measured end."""
+    symptom_ended_at = change.follow_up.symptom_ended_at if change.follow_up else None
+    is_merge = bool(change.outcome and change.outcome.pull_request)
+    if symptom_ended_at and change.follow_up and change.follow_up.is_symptom_gone and not is_merge:
+        ended_at = min(ended_at, symptom_ended_at + _CLOCK_TOLERANCE)
+    started_at = _find_effect_start(change)
+    return started_at is not None and started_at > ended_at
 
 
 def _collect_subject_names(incident: Incident, answer: Answer) -> set[tuple[str, str]]:
@@ -269,7 +260,7 @@ def _find_cluster_fix(
     if ended_at is None or not subject_names:
         return None
     for change in changes:  # The cluster shows Interlock's own late write too.
-        if written_at := _find_late_write(runtime, incident, change):
+        if (written_at := _find_effect_start(change)) and _is_late(change, ended_at):
             ended_at = min(ended_at, written_at - _CLOCK_TOLERANCE)
     began_at = incident.recurred_at or incident.began_at
     window = runtime.clock.now() - began_at

@@ -14,7 +14,7 @@ from typing import TYPE_CHECKING
 from pydantic import JsonValue
 
 from interlock.agent.access.visibility.call_records import build_namespace_call
-from interlock.agent.incidents.fix import build_fix_from_changes, describe_fix, has_good_verdict
+from interlock.agent.incidents.fix import build_fix_from_changes, describe_fix
 from interlock.agent.incidents.incident import Incident, IncidentEvent, list_fix_change_ids
 from interlock.approvals.client.change_readers import list_read_requests
 from interlock.core.errors import BadInput, NotFound, UnknownName
@@ -69,9 +69,9 @@ class FixFilter:
         return tuple(id for id in change_ids if self.can_see(list_change_calls(self.runtime, [id])))
 
     def _rewrite_fix(self, change_ids: Sequence[str], stored_names: str) -> dict[str, JsonValue] | None:
-        """A hidden change lends the others no verdict. Only the stored names lack the people who were erased."""
+        """Only the stored names lack the people who were erased."""
         changes = list(filter(None, (_find_change(self.runtime, id) for id in change_ids)))
-        fix = build_fix_from_changes(changes, "change" if any(map(has_good_verdict, changes)) else "cluster")
+        fix = build_fix_from_changes(changes)
         if fix is None:
             return None
         names = [name for name in fix.principal.split(", ") if name in stored_names.split(", ")]

@@ -42,7 +42,7 @@ class IncidentRecord:
     turns: Sequence[Turn]
 
     def iter_current_offers(self) -> Iterator[tuple[Offer, datetime]]:
-        """Yield each offer with its time, newest first. An offer from before a fix that worked or a recurrence is outdated."""
+        """Yield each offer with its time, newest first. An offer from before a change whose symptom is gone, or a recurrence, is outdated."""
         fix_times = [
             change.requested_at
             for change in self.changes

@@ -11,6 +11,7 @@ from typing import TYPE_CHECKING
 
 from interlock.agent.answers.answer import Answer
 from interlock.agent.answers.offers import Offer
+from interlock.agent.incidents.fix import select_changes_before
 
 if TYPE_CHECKING:
     from interlock.agent.answers.turns import Turn
@@ -21,25 +22,25 @@ if TYPE_CHECKING:
 def list_confirmed_exclusions(
     incident: Incident, triage_turn: Turn, later_turns: Sequence[Turn], changes: Sequence[Change]
 ) -> list[str]:
-    """Return what the triage ruled out, if its own fix alone ended the symptom and no later answer differs."""
+    """Return what the triage ruled out, if only its own fix was changed before the end, and no later answer differs."""
     triage_answer = triage_turn.answer
     if incident.fix and incident.fix["source"] != "change":
         return []
-    if not _is_ended_by_diagnosed_fix(triage_turn, changes):
+    if not _has_only_diagnosed_changes(triage_turn, changes):
         return []
     if any(_may_name_another_cause(turn.answer, triage_answer) for turn in later_turns):
         return []
     return triage_answer.verdict.ruled_out if triage_answer.verdict else []
 
 
-def _is_ended_by_diagnosed_fix(triage_turn: Turn, changes: Sequence[Change]) -> bool:
+def _has_only_diagnosed_changes(triage_turn: Turn, changes: Sequence[Change]) -> bool:
     # Only the diagnosis gives an offer its subjects. A model's own fix may rest on another cause.
     diagnosed_offers = [offer for offer in triage_turn.answer.offers if offer.subjects]
     executed_changes = [change for change in changes if _may_have_written(change)]
     if not executed_changes:
         return False
     return all(
-        _has_ended_symptom(change) and _is_offered(change, diagnosed_offers) for change in executed_changes
+        _is_alone_before_end(change) and _is_offered(change, diagnosed_offers) for change in executed_changes
     )
 
 
@@ -49,8 +50,13 @@ def _may_have_written(change: Change) -> bool:
     return change.state in ("CLAIMED", "OUTCOME_UNKNOWN")
 
 
-def _has_ended_symptom(change: Change) -> bool:
-    return change.follow_up is not None and change.follow_up.stage in ("gone", "held")
+def _is_alone_before_end(change: Change) -> bool:
+    follow_up = change.follow_up
+    if follow_up is None or follow_up.stage not in ("gone", "held") or follow_up.foreign_changes:
+        return False
+    return follow_up.symptom_ended_at is None or bool(
+        select_changes_before([change], follow_up.symptom_ended_at)
+    )
 
 
 def _is_offered(change: Change, offers: Sequence[Offer]) -> bool:

@@ -60,6 +60,11 @@ MAX_PRINCIPAL_LENGTH = 256
 """Maximum number of characters in the principal column. PostgreSQL rejects a longer value."""
 MERGED_STATE = "merged"
 """The state of a row that only leads to the incident which got its alerts."""
+_OPENING_BY_OLD_OPENING = {
+    "fixed by: ": "changed before it ended: ",
+    "did not help: ": "a problem still showed after: ",
+    "not the fix, because it ran after the recovery: ": "changed after it ended: ",
+}
 _KINDS_WITH_CHANGES = ("fixed", "earlier_fix", "note", "recalled")
 _IS_NOT_MERGED = incident.c.state != MERGED_STATE
 _INTAKE_LOCK_KEY = 0x696E7467  # key of the PostgreSQL advisory lock that serializes writers
@@ -330,7 +335,15 @@ def _parse_event_row(row: Row[Any]) -> IncidentEvent:
         return event
     fields = view_json(parse_json_or_none(row.text))
     change_ids = tuple(fields.get_string_list("changes"))
-    return replace(event, text=fields.get_text("text"), change_ids=change_ids) if change_ids else event
+    text = fields.get_text("text") if change_ids else event.text
+    return replace(event, text=_reword_old_event(text), change_ids=change_ids)
+
+
+def _reword_old_event(text: str) -> str:
+    """Releases up to 0.8 stored credit and blame with the changes of an incident."""
+    for old_opening, opening in _OPENING_BY_OLD_OPENING.items():
+        text = re.sub(rf"^(like \S+ of \S+; )?{old_opening}", rf"\1{opening}", text)
+    return text
 
 
 def _parse_alert_row(row: Row[Any]) -> IncidentAlert:

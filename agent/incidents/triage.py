@@ -143,7 +143,7 @@ class IncidentTriage:
         self._store_triage_result(incident, holds_lease, join_briefs(kept_findings), answer, started_at)
 
     def find_and_store_fix(self, incident: Incident, holds_lease: LeaseCheck) -> None:
-        """Find the fix that ended a resolved incident and store it. Do nothing if no record shows a fix.
+        """Store what was changed before a resolved incident ended. Do nothing if no record shows anything.
 
         Changes that were named earlier are named anew, because later ones or their verdicts may differ.
         """

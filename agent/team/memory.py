@@ -271,8 +271,7 @@ class IncidentMemory:
                 continue
             calls = [build_namespace_call(change.cluster, namespace) for namespace in change.namespaces]
             if self._admit(occurrence, calls, _build_origins(change.cluster)):
-                milestones = change.follow_up.milestones if change.follow_up else ()
-                verdict = milestones[-1].text if milestones else "none"
+                verdict = (change.follow_up.verdict_text if change.follow_up else "") or "none"
                 occurrence.changes.append(
                     f"{describe_fix_change(change)}, {change.state}; verdict: {verdict}{format_card_args(change)}"
                 )

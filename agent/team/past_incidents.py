@@ -57,7 +57,7 @@ class PastIncidents(Tool[PastIncidentsArgs]):
 
     name = "past_incidents"
     title = "Search past incidents"
-    description = "Resolved incidents with their cause and what fixed them."
+    description = "Resolved incidents with their cause and what changed before they ended."
     systems = (INCIDENTS_SYSTEM,)
     args = PastIncidentsArgs
 
@@ -169,8 +169,8 @@ class PastIncidents(Tool[PastIncidentsArgs]):
             if occurrence.fix:
                 report_nested_calls(occurrence.calls)
                 self._origins.add_origins(occurrence.origins)
-                return f"(recurrence of {occurrence.at:%Y-%m-%d %H:%M} UTC) fix: {occurrence.fix}"
-        return "no fix that you may see was found"
+                return f"(recurrence of {occurrence.at:%Y-%m-%d %H:%M} UTC) {occurrence.fix}"
+        return "no change that you may see was found"
 
     def _remove_spoken_findings(self, incident: Incident) -> Incident:
         """Leave out the findings that the words of people outside this conversation shaped."""

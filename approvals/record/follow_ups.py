@@ -37,6 +37,8 @@ SymptomState = Literal["there", "better", "gone", "unread"]
 _INSERT_FOLLOW_UP_SQL = text(
     "INSERT INTO follow_up (change, at, ended, progress) VALUES (:change, :at, false, '{}') ON CONFLICT (change) DO NOTHING"
 )
+_RETIRED_FIELDS = ("together_with", "ran_after_recovery", "known_change_ids")
+"""Releases up to 0.8 stored these."""
 _IN_PROGRESS_STATES = ("PROPOSED", "APPROVED", "CLAIMED")
 _RECENT_REQUEST_WINDOW = timedelta(minutes=10)
 """A change that finished before the first poll is still followed up if it was requested within this time."""
@@ -56,10 +58,8 @@ class FollowUp(StrictModel):
 
     milestones: tuple[Milestone, ...] = ()
     waiting: str = ""
-    together_with: tuple[str, ...] = Field(default=(), exclude_if=lambda change_ids: not change_ids)
-    """The other changes of the same fix."""
     replaced_by: str = Field(default="", exclude_if=lambda change_id: not change_id)
-    """A later change of the conversation that overwrote this one or took its place."""
+    """A later change of the conversation that overwrote this one."""
     is_symptom_gone: bool = Field(default=False, exclude_if=lambda is_gone: not is_gone)
     """Whether the symptom was gone when it was last read, whatever ended it."""
     is_last_check_clean: bool = Field(default=False, exclude_if=lambda is_clean: not is_clean)
@@ -72,10 +72,10 @@ class FollowUp(StrictModel):
     """How the Jobs that it started ended, once none of them runs. A Job that could not be read is missing."""
     is_later_attempt: bool = Field(default=False, exclude_if=lambda is_later: not is_later)
     """Whether `request_outcome` is that of a later attempt than the one that the request started."""
-    ran_after_recovery: bool = Field(default=False, exclude_if=lambda is_late: not is_late)
-    """Whether the symptom had ended before the write. The stage is then `unknown`."""
     symptom_ended_at: datetime | None = Field(default=None, exclude_if=lambda at: at is None)
     """The measured end of the symptom, which can be well before the check that found it."""
+    foreign_changes: tuple[str, ...] = Field(default=(), exclude_if=lambda texts: not texts)
+    """What others changed shortly before that end, in words that every reader of the change may see."""
 
     @property
     def stage(self) -> Stage | None:
@@ -88,29 +88,38 @@ class FollowUp(StrictModel):
 
     @property
     def changed_at(self) -> datetime | None:
-        """The time at which the change was seen to be in effect."""
+        """The time of the write, or at which a pull request was seen to be in effect."""
         return self.find_stage_time("applied", "synced")
 
     @property
-    def judged_since(self) -> datetime | None:
-        """The time at which the newest change of the fix was seen to be in effect, or to have failed."""
-        times = [milestone.at for milestone in self.milestones if milestone.stage in ("applied", "synced")]
-        return times[-1] if times else self.find_stage_time("not_helped")
-
-    @property
     def gone_at(self) -> datetime | None:
-        """The time at which the symptom was gone after the newest change of the fix."""
-        for milestone in reversed(self.milestones):
-            if milestone.stage == "gone":
-                return milestone.at
-            if milestone.stage == "applied":
-                break
-        return None
+        """The time of the verdict that the symptom is gone."""
+        return self.find_stage_time("gone")
 
     @property
     def has_bad_verdict(self) -> bool:
-        """Whether the change did not help, or is not known to have helped."""
+        """Whether a problem still showed at the deadline or came back, or could not be measured."""
         return self.stage in ("not_helped", "unknown")
+
+    @property
+    def verdict_label(self) -> str:
+        """How the symptom stands, in a few words that give the change no credit or blame. '' before a verdict."""
+        if self.stage in ("gone", "held"):
+            return "The symptom is gone" if self.stage == "gone" else "The symptom stayed gone"
+        if not self.has_bad_verdict:
+            return ""
+        if self.has_failing_workload:
+            return "A workload newly fails"
+        if self.is_symptom_gone and self.is_last_check_clean:
+            return "The symptom ended later" if self.stage == "not_helped" else "The symptom is gone"
+        if self.stage == "unknown":
+            return "The symptom could not be measured"
+        return "The symptom came back" if self.gone_at else "The symptom still shows"
+
+    @property
+    def verdict_text(self) -> str:
+        """The newest milestone's text. That a symptom stayed gone comes after the report of its end."""
+        return " ".join(milestone.text for milestone in self.milestones[-2 if self.stage == "held" else -1 :])
 
     def to_json(self) -> dict[str, JsonValue]:
         """Return the documented JSON form. Released clients refuse any other field."""
@@ -177,14 +186,20 @@ class Progress(FollowUp):
     """The time of the first diagnosis after `seen_at` that found no symptom while the change waited."""
     last_state: SymptomState = Field(default="unread", exclude_if=lambda state: state == "unread")
     """What the last poll found."""
-    known_change_ids: tuple[str, ...] | None = Field(default=None, exclude_if=lambda ids: ids is None)
-    """The conversation's other changes that were in effect at the last poll. None before the first poll."""
+    checked_since: datetime | None = Field(default=None, exclude_if=lambda at: at is None)
+    """The time of the first check after the change had finished."""
     samples: tuple[SymptomSample, ...] = ()
     sampled_at: datetime | None = None
     present_state: PresentState | None = Field(default=None, exclude_if=lambda state: state is None)
     alert_series: MeasuredSymptom | None = Field(default=None, exclude_if=lambda series: series is None)
     """The number behind the alert of a symptom that has none of its own."""
     has_read_alert_rule: bool = Field(default=False, exclude_if=lambda has_read: not has_read)
+
+    @property
+    def judged_since(self) -> datetime | None:
+        """The time from which the deadline counts. A change can run for a long time after its first write."""
+        times = [milestone.at for milestone in self.milestones if milestone.stage in ("applied", "synced")]
+        return self.checked_since or (times[-1] if times else self.find_stage_time("not_helped"))
 
     def copy_with_milestone(
         self, stage: Stage, at: datetime, description: str, waiting: str = ""
@@ -246,18 +261,18 @@ class FollowUpStore:
             symptom = None if row.symptom is None else SymptomToEnd.model_validate(row.symptom)
             # Validate as JSON, which rejects lone surrogates. They would break every response that lists the
             # change.
-            return Progress.model_validate_json(json.dumps(row.progress)), symptom
+            return Progress.model_validate_json(json.dumps(_drop_retired_fields(row.progress))), symptom
         except ValidationError:
             return Progress(), None
 
-    def find_write_time(self, change_id: str) -> datetime | None:
-        """Return when the executor began a change, or None if it has not."""
+    def find_finish_time(self, change_id: str) -> datetime | None:
+        """Return when the executor finished a change, or None if it has not."""
         query = select(func.max(change_event.c.at)).where(
-            change_event.c.change == change_id, change_event.c.event == "claim"
+            change_event.c.change == change_id, change_event.c.event.in_(("succeed", "fail"))
         )
         with self._store.read() as connection:
-            claimed_at = connection.scalar(query)
-        return parse_time(claimed_at) if claimed_at else None
+            finished_at = connection.scalar(query)
+        return parse_time(finished_at) if finished_at else None
 
     def list_symptoms(self, cluster: str, *, since: datetime) -> dict[str, SymptomToEnd]:
         """Return the readable symptoms of a cluster's changes since a time, by the change's id."""
@@ -295,3 +310,9 @@ class FollowUpStore:
                 connection.execute(
                     insert(outbox).values(conversation=receiver, at=timestamp, event=event_json)
                 )
+
+
+def _drop_retired_fields(document: JsonValue) -> JsonValue:
+    if not isinstance(document, dict):
+        return document
+    return {name: value for name, value in document.items() if name not in _RETIRED_FIELDS}

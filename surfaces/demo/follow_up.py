@@ -92,8 +92,11 @@ class DemoFollowUpWorker:
             self._sample_before_fix(change, progress)
         elif not progress.waiting:
             return
-        start = max(progress.sampled_at or recording.fix.fixed_at, recording.fix.fixed_at)
-        for moment in _iter_check_times(start + _CHECK_INTERVAL, recording.recovery.now):
+        # The first check is at the time of the recorded fix, because the follow-up dates the write by it.
+        start = recording.fix.fixed_at
+        if progress.milestones and progress.sampled_at:
+            start = progress.sampled_at + _CHECK_INTERVAL
+        for moment in _iter_check_times(start, recording.recovery.now):
             with self._cluster.rewind_to(moment):
                 if moment >= recording.fix.alert_resolved_at:
                     resolve_recorded_alert(self._runtime, recording.fix.alert_resolved_at)

@@ -6,37 +6,25 @@ Every read runs as the requester, with the permissions that the requester has at
 
 from __future__ import annotations
 
-from collections.abc import Sequence
 from dataclasses import dataclass, replace
 from datetime import datetime, timedelta
 from typing import TYPE_CHECKING, Protocol
 
 from interlock.agent.changes.follow_up.alert_series import measure_alert
-from interlock.agent.changes.follow_up.credit import CreditCheck
 from interlock.agent.changes.follow_up.harm_watch import (
     compute_watch_end,
-    end_watch_if_replaced,
     record_harm_check,
 )
 from interlock.agent.changes.follow_up.helm_release import list_rolled_back_workloads
 from interlock.agent.changes.follow_up.incident_link import describe_firing_alert, list_fix_alerts
 from interlock.agent.changes.follow_up.job_end import list_started_jobs, poll_job_ends
 from interlock.agent.changes.follow_up.job_log import store_job_log
-from interlock.agent.changes.follow_up.lesson import propose_note_about_fix
-from interlock.agent.changes.follow_up.outcome import (
-    NO_DOUBT,
-    SymptomTimeouts,
-    evaluate_change_outcome,
-    record_check_after_verdict,
-    record_missed_recovery,
-    record_return,
-    restart_watch_after_gap,
-)
-from interlock.agent.changes.follow_up.past_failures import counts_only_past_failures, drop_failed_runs
+from interlock.agent.changes.follow_up.made_changes import find_overwriting_id, is_known_as_made, list_targets
+from interlock.agent.changes.follow_up.outcome import SymptomTimeouts, record_return
+from interlock.agent.changes.follow_up.past_failures import drop_failed_runs
 from interlock.agent.changes.follow_up.presence import (
     check_before_change,
     compute_check_interval,
-    record_presence_after_change,
 )
 from interlock.agent.changes.follow_up.present_state import (
     build_measured_state,
@@ -46,29 +34,19 @@ from interlock.agent.changes.follow_up.present_state import (
 from interlock.agent.changes.follow_up.pull_request import poll_pull_request_progress
 from interlock.agent.changes.follow_up.recovery import (
     add_sample,
-    observe_samples,
 )
 from interlock.agent.changes.follow_up.reminder import compute_reminder_time
-from interlock.agent.changes.follow_up.replaced_pods import list_symptom_objects
-from interlock.agent.changes.follow_up.report import REPORTED_STAGES, RecoveryReport, store_recovery_report
 from interlock.agent.changes.follow_up.side_effects import can_touch_workloads, check_touched_workloads
-from interlock.agent.changes.follow_up.stopped_workloads import find_stop_doubt
+from interlock.agent.changes.follow_up.stopped_workloads import check_workloads_run
 from interlock.agent.changes.follow_up.symptom import (
-    SymptomObservation,
-    check_symptom,
     describe_symptom_recovery,
     diagnose_current_symptom,
-    is_same_fault,
+    list_symptom_objects,
 )
-from interlock.agent.changes.follow_up.thread_fix import (
-    ThreadChanges,
-    is_known_as_made,
-    join_later_changes,
-    list_step_targets,
-)
-from interlock.agent.changes.follow_up.traffic import describe_missing_traffic
+from interlock.agent.changes.follow_up.symptom_step import SymptomStep
+from interlock.agent.changes.follow_up.traffic import TrafficReader
 from interlock.agent.incidents.store import IncidentStore
-from interlock.approvals.record.follow_ups import FollowUpStore, PresentState, Progress, SymptomToEnd
+from interlock.approvals.record.follow_ups import PresentState, Progress, SymptomToEnd
 from interlock.approvals.settings import ApprovalsSettings
 from interlock.core.errors import suppress_read_errors
 from interlock.core.identity import Principal, PrincipalKind
@@ -79,7 +57,6 @@ if TYPE_CHECKING:
     from interlock.agent.changes.follow_up.second_look import RecoveryServices
     from interlock.approvals.client.change_client import ChangeClient
     from interlock.approvals.record.changes import Change
-    from interlock.approvals.record.symptoms import MeasuredSymptom
     from interlock.core.clock import Clock
     from interlock.core.evidence.model import Evidence
     from interlock.tools.registry import ToolRunner
@@ -92,7 +69,7 @@ _DECISION_POLL_INTERVAL, _SYMPTOM_POLL_INTERVAL, _MAX_POLL_INTERVAL = (
     timedelta(minutes=2),
 )
 _WATCH_AFTER_BAD_VERDICT = timedelta(hours=2)
-"""In this time, a later change can complete the fix, and a recovery withdraws the suggested undo."""
+"""In this time, a recovery is still reported, and withdraws the suggested undo."""
 
 
 class ApproverNotifier(Protocol):
@@ -135,7 +112,6 @@ class ChangeFollower:
     ) -> None:
         self._runtime, self._clock, self._approvers = runtime, clock, approvers
         self._client = client
-        self._follow_ups = FollowUpStore(runtime.store, clock)
         self._incidents = IncidentStore(runtime.store, clock)
         self._directory = build_scim_directory(runtime.settings, clock)
         settings = runtime.settings.get_section(ApprovalsSettings)
@@ -184,7 +160,7 @@ class ChangeFollower:
         """
         tool_runner = self._build_requester_tool_runner(change)
         settings = self._runtime.settings.get_section(ApprovalsSettings)
-        targets = filter(None, list_step_targets(change))
+        targets = list_targets(change)
         release_workloads = []
         with suppress_read_errors():
             release_workloads = list_rolled_back_workloads(tool_runner, change, settings)
@@ -222,7 +198,7 @@ class ChangeFollower:
         """Read the rule of the alert that the change answers. What is no fix has no `seen_at`, and answers none."""
         if progress.has_read_alert_rule or symptom.measured or symptom.seen_at is None:
             return progress
-        fix_objects = [*list_symptom_objects(symptom), *filter(None, list_step_targets(change))]
+        fix_objects = [*list_symptom_objects(symptom), *list_targets(change)]
         alerts = [
             alert
             for alert in list_fix_alerts(self._incidents, change, fix_objects, is_fix=symptom.is_checkable)
@@ -244,7 +220,7 @@ class ChangeFollower:
         if _has_follow_up_ended(progress, now):
             return StepResult(progress, None)
         if change.state == "FAILED" and is_known_as_made(change) and symptom.is_checkable:
-            return self._judge_fix(change, progress, symptom, now)
+            return self._check_after_change(change, progress, symptom, now)
         if change.state != "SUCCEEDED":
             return StepResult(progress, None)
         if change.outcome and change.outcome.pull_request and not progress.find_stage_time("synced"):
@@ -261,7 +237,7 @@ class ChangeFollower:
         symptom = drop_failed_runs(symptom, change)
         if not symptom.is_checkable:
             return self._watch_for_harm(change, progress, now)
-        return self._judge_fix(change, progress, symptom, now)
+        return self._check_after_change(change, progress, symptom, now)
 
     def _watch_for_harm(self, change: Change, progress: Progress, now: datetime) -> StepResult:
         tool_runner = self._build_requester_tool_runner(change)
@@ -269,14 +245,12 @@ class ChangeFollower:
         is_watched = change.conversation and is_known_as_made(change) and not progress.has_bad_verdict
         if not is_watched or not can_touch_workloads(tool_runner, change, settings):
             return StepResult(progress.copy_with_waiting_text(""), None)
-        if not progress.changed_at:
-            progress = _record_execution_result(change, progress, now)
-        thread = self._load_thread_changes(change, self.resolve_requester_principal(change))
-        if last_progress := end_watch_if_replaced(progress, thread, now):
-            return StepResult(last_progress, None)
+        if change.ending and change.ending.state == "returned":
+            return StepResult(progress.copy_with_waiting_text(""), None)
+        progress = self._record_write(change, progress, now)
         is_ending = now >= compute_watch_end(progress, self._timeouts, now)
-        restarts_since = progress.changed_at if is_ending else None
-        observation = check_touched_workloads(tool_runner, [change], settings, restarts_since=restarts_since)
+        restarts_since = progress.judged_since if is_ending else None
+        observation = check_touched_workloads(tool_runner, change, settings, restarts_since=restarts_since)
         progress = record_harm_check(progress, observation, self._timeouts, now)
         pause = _compute_poll_interval(progress, now, _SYMPTOM_POLL_INTERVAL)
         pause = min(pause, self._timeouts.max_check_gap / 3)
@@ -315,166 +289,47 @@ class ChangeFollower:
         pause = _compute_poll_interval(progress, now, _DECISION_POLL_INTERVAL)
         return StepResult(progress, pause, needs_second_look=progress.request_outcome == "failed")
 
-    def _judge_fix(
+    def _check_after_change(
         self, change: Change, progress: Progress, symptom: SymptomToEnd, now: datetime
     ) -> StepResult:
         previous_stage = progress.stage
-        if not progress.judged_since:
-            progress = _record_execution_result(change, progress, now)
+        progress = self._record_write(change, progress, now)
         if change.ending and change.ending.state == "returning":
             return StepResult(progress, _DECISION_POLL_INTERVAL)
         if change.ending and change.ending.state == "returned":
             return StepResult(record_return(progress, now), None)
-        requester = self.resolve_requester_principal(change)
-        thread = self._load_thread_changes(change, requester)
-        evidence: list[Evidence] = []
-        cluster = symptom.measured.cluster if symptom.measured else change.cluster
-        tool_runner = self._runtime.calls(requester, change.conversation, evidence.append, cluster=cluster)
-        window = timedelta(seconds=symptom.measured.window_seconds if symptom.measured else 0)
-        timeouts = replace(self._timeouts, grace_period=self._timeouts.grace_period + window)
-        check = CreditCheck(
+        step = SymptomStep(
+            self._runtime,
             self._client,
-            requester,
-            tool_runner,
-            thread,
-            progress=progress,
+            self._clock,
+            requester=self.resolve_requester_principal(change),
+            change=change,
             symptom=symptom,
-            timeouts=timeouts,
+            timeouts=self._timeouts,
             now=now,
         )
-        if progress.known_change_ids is None:
-            progress = progress.model_copy(
-                update={"known_change_ids": self._list_earlier_ids(thread, progress)}
-            )
-        progress = join_later_changes(progress, thread, check.was_there_at, check.had_recovered_before, now)
-        if _has_follow_up_ended(progress, now):
-            return StepResult(progress, None)
-        if thread.find_running_change() and not progress.gone_at:
-            # That change may be ending the symptom now, and it joins the fix only when it has finished.
-            return StepResult(progress, _DECISION_POLL_INTERVAL)
-        last_read_at = (
-            progress.samples[-1].at if symptom.measured and progress.samples else progress.sampled_at
-        )
-        progress = restart_watch_after_gap(progress, last_read_at, self._timeouts, now)
-        if symptom.measured:
-            progress = add_sample(progress, symptom.measured, tool_runner, now)
-            observation = _discount_past_failures(
-                observe_samples(progress, symptom.measured, now), symptom.measured, progress
-            )
-        else:
-            observation = check_symptom(tool_runner, symptom, change.namespace, progress.judged_since or now)
-            progress = record_presence_after_change(progress, symptom, observation, now)
-        sample_evidence = evidence[-1] if progress.samples and progress.samples[-1].at == now else None
-        check = replace(check, progress=progress)
-        progress = self._evaluate_observation(check, check.confirm_by_series(observation))
-        partners = thread.list_partners(progress)
-        has_news = progress.stage != previous_stage and not self._has_later_reporter(
-            change, symptom, partners
-        )
-        if has_news and progress.stage in REPORTED_STAGES:
-            self._report_values(check, progress, sample_evidence)
-        if progress.stage == "held":
-            recovery_text = _describe_recovery(change, symptom, observation)
-            propose_note_about_fix(
-                self._runtime, requester, change, symptom, recovery_text, evidence, partners
-            )
+        progress = step.run_check(progress)
+        has_just_failed = change.state == "FAILED" and previous_stage is None
+        has_bad_news = progress.stage == "not_helped" and previous_stage != "not_helped"
         return StepResult(
             progress,
-            _compute_check_pause(progress, thread, self._timeouts, now),
-            needs_second_look=has_news and progress.stage == "not_helped",
+            _compute_check_pause(progress, self._timeouts, now),
+            needs_second_look=has_just_failed or has_bad_news,
         )
 
-    def _list_earlier_ids(self, thread: ThreadChanges, progress: Progress) -> tuple[str, ...]:
-        """Return the changes that ran before this one. A later one may have finished before the first check."""
-
-        def find_order(change: Change) -> tuple[datetime, datetime]:
-            follow_up = progress if change is thread.change else change.follow_up
-            synced_at = follow_up.find_stage_time("synced") if follow_up else None
-            written_at = synced_at or self._follow_ups.find_write_time(change.id)
-            return written_at or change.requested_at, change.requested_at
-
-        own_order = find_order(thread.change)
-        return tuple(other.id for other in thread.list_effective_changes() if find_order(other) < own_order)
-
-    def _report_values(
-        self, check: CreditCheck, progress: Progress, sample_evidence: Evidence | None
-    ) -> None:
-        measured = check.symptom.measured or progress.alert_series
-        series = check.series if check.series and check.series.before else None
-        if series and not check.symptom.measured and not series.find_sample(check.now):
-            return  # the alert's series ended with the alert
-        evidence = series.evidence if series else sample_evidence
-        if measured and evidence:
-            report = RecoveryReport(check.thread.change, progress, measured, evidence, series)
-            store_recovery_report(self._runtime, check.requester, report)
-
-    def _load_thread_changes(self, change: Change, requester: Principal) -> ThreadChanges:
-        if not change.conversation:
-            return ThreadChanges(change)
-        changes = self._client.list_visible_changes(requester, conversation=change.conversation)
-        others = [other for other in changes if other.id != change.id and other.cluster == change.cluster]
-        return ThreadChanges(change, others[::-1])
-
-    def _evaluate_observation(self, check: CreditCheck, observation: SymptomObservation) -> Progress:
-        thread = check.thread
-        progress = check.progress
-        symptom = check.symptom
-        fix_objects = [*list_symptom_objects(symptom), *thread.list_fix_targets(progress)]
-        firing_alert = describe_firing_alert(self._incidents, thread.change, fix_objects)
-        other_problem = ""
-        if firing_alert:
-            other_problem = f"{firing_alert} {'fires again' if progress.gone_at else 'still fires'}"
-        older_failure = ""
-        has_failing_workload = False
-        if observation.state == "gone":
-            side_effect = self._check_side_effects(thread, progress)
-            if side_effect.state == "there":
-                other_problem = side_effect.description
-                has_failing_workload = True
-            elif side_effect.state == "unread":
-                observation = side_effect
-            else:
-                older_failure = side_effect.description
-        progress = progress.model_copy(update={"has_failing_workload": has_failing_workload})
-        awaits_verdict = not (progress.gone_at or progress.has_bad_verdict)
-        if awaits_verdict and observation.state == "there" and (recovered_at := check.find_recovery_time()):
-            progress = record_missed_recovery(progress, recovered_at, check.find_doubt(), check.now)
-        if progress.has_bad_verdict:
-            return record_check_after_verdict(progress, observation, other_problem, check.now)
-        doubt = NO_DOUBT
-        if observation.state == "gone" and (progress.clean_since or progress.gone_at):
-            doubt = check.find_doubt()
-            end_sentence = ""
-            if not progress.gone_at:
-                end_sentence = check.end.format_sentence()
-                progress = progress.model_copy(update={"symptom_ended_at": check.end.at})
-            doubt = replace(doubt, caveat=" ".join(filter(None, [end_sentence, older_failure, doubt.caveat])))
-        open_change = thread.find_open_change()
-        return evaluate_change_outcome(
-            progress,
-            observation,
-            other_problem,
-            _describe_recovery(thread.change, symptom, observation),
-            check.timeouts,
-            check.now,
-            doubt=doubt,
-            awaited_change_id=open_change.id if open_change else "",
-        )
-
-    def _check_side_effects(self, thread: ThreadChanges, progress: Progress) -> SymptomObservation:
-        tool_runner = self._build_requester_tool_runner(thread.change)
-        fix_changes = [thread.change, *thread.list_partners(progress)]
-        settings = self._runtime.settings.get_section(ApprovalsSettings)
-        return check_touched_workloads(tool_runner, fix_changes, settings)
-
-    def _has_later_reporter(self, change: Change, symptom: SymptomToEnd, partners: Sequence[Change]) -> bool:
-        """Return whether a later change of the fix follows the same symptom, and so reports for both."""
-        for partner in partners:
-            _, partner_symptom = self._follow_ups.get(partner.id)
-            is_later = partner.requested_at > change.requested_at
-            if is_later and partner_symptom and is_same_fault(symptom, partner_symptom):
-                return True
-        return False
+    def _record_write(self, change: Change, progress: Progress, now: datetime) -> Progress:
+        """Note when the change was made, and whether a later one of its conversation has overwritten it."""
+        if not progress.judged_since:
+            # The executor's clock can be ahead of ours, as it is when the demo plays a recording.
+            written_at = min(change.written_at or now, now)
+            progress = progress.copy_with_milestone("applied", written_at, _describe_write(change))
+            progress = progress.model_copy(update={"checked_since": now})
+        if progress.replaced_by or not change.conversation:
+            return progress
+        requester = self.resolve_requester_principal(change)
+        others = self._client.list_visible_changes(requester, conversation=change.conversation)
+        replaced_by = find_overwriting_id(replace(change, follow_up=progress.to_follow_up()), others)
+        return progress.model_copy(update={"replaced_by": replaced_by})
 
     def _check_before_change(
         self, change: Change, progress: Progress, symptom: SymptomToEnd, now: datetime
@@ -495,14 +350,10 @@ class ChangeFollower:
             progress = add_sample(progress, measured, sampler, now)
             state = build_measured_state(self._runtime, measured.probe, progress, evidence, now)
             has_ended = has_measured_symptom_ended(sampler, measured, progress, now)
-            has_ended = has_ended and not describe_missing_traffic(
-                sampler,
-                measured,
-                {change.namespace} - {""},
-                written_at=measured.baseline.at,
-                ended_at=now,
-                now=now,
+            traffic = TrafficReader(
+                sampler, measured, {change.namespace} - {""}, seen_at=measured.baseline.at
             )
+            has_ended = has_ended and not traffic.describe_missing_traffic(since=now, now=now)
         tool_runner = self._build_requester_tool_runner(change)
         has_value = bool(progress.samples) and progress.samples[-1].at == now
         if symptom.measured is None:
@@ -510,10 +361,10 @@ class ChangeFollower:
                 progress, symptom, change.namespace, tool_runner, self._clock
             )
             has_ended = is_diagnosis_clean and (has_ended or not has_value)
-        targets = list(filter(None, list_step_targets(change)))
+        targets = list_targets(change)
         if has_ended and (
             describe_firing_alert(self._incidents, change, [*list_symptom_objects(symptom), *targets])
-            or find_stop_doubt(tool_runner, symptom, targets, change.namespace).reason
+            or check_workloads_run(tool_runner, symptom, targets, change.namespace).state != "gone"
         ):
             has_ended = False
         if has_ended and not has_value:
@@ -542,37 +393,18 @@ class ChangeFollower:
         return Principal(requester_id, kind=kind, groups=tuple(sorted(groups)), surface=change.surface)
 
 
-def _record_execution_result(change: Change, progress: Progress, now: datetime) -> Progress:
-    if change.state == "FAILED" and change.action == "steps":
-        return progress.copy_with_milestone("not_helped", now, "It did not help: one of its steps failed.")
-    if change.state == "FAILED":
-        text = "It did not help: the change was made, and its effect did not come or did not last."
-        return progress.copy_with_milestone("not_helped", now, text)
-    return progress.copy_with_milestone("applied", now, "Made, and read back from the cluster.")
-
-
-def _discount_past_failures(
-    observation: SymptomObservation, measured: MeasuredSymptom, progress: Progress
-) -> SymptomObservation:
-    if observation.state != "there" or not counts_only_past_failures(measured, progress):
-        return observation
-    description = "the measurement counts earlier failures, which stay on record"
-    return replace(observation, state="unread", description=description)
-
-
-def _describe_recovery(change: Change, symptom: SymptomToEnd, observation: SymptomObservation) -> str:
-    if symptom.measured:
-        return f"“{symptom.measured.probe.title}” is healthy"
-    recovery_text = describe_symptom_recovery(symptom, change.namespace)
-    if observation.state == "gone" and observation.description:
-        return f"{recovery_text} ({observation.description})"
-    return recovery_text
+def _describe_write(change: Change) -> str:
+    if change.state != "FAILED":
+        return "Made, and read back from the cluster."
+    if change.action == "steps":
+        return "Made in part: one of its steps failed."
+    return "Made, but its effect did not come or did not last."
 
 
 def _has_follow_up_ended(progress: Progress, now: datetime) -> bool:
     if not progress.has_bad_verdict:
         return progress.stage in ("closed", "held")
-    if progress.is_symptom_gone or progress.replaced_by or not progress.judged_since:
+    if progress.is_symptom_gone or not progress.judged_since:
         return True
     return now - progress.milestones[-1].at > _WATCH_AFTER_BAD_VERDICT
 
@@ -586,13 +418,9 @@ def _compute_execution_pause(change: Change, now: datetime) -> timedelta:
     return _DECISION_POLL_INTERVAL
 
 
-def _compute_check_pause(
-    progress: Progress, thread: ThreadChanges, timeouts: SymptomTimeouts, now: datetime
-) -> timedelta | None:
+def _compute_check_pause(progress: Progress, timeouts: SymptomTimeouts, now: datetime) -> timedelta | None:
     if _has_follow_up_ended(progress, now):
         return None
-    if thread.find_open_change():
-        return _SYMPTOM_POLL_INTERVAL
     pause = _compute_poll_interval(progress, now, _SYMPTOM_POLL_INTERVAL)
     if progress.stage == "gone":
         return min(pause, timeouts.max_check_gap / 3)  # one failed read must not make a gap
@@ -604,5 +432,6 @@ def _compute_poll_interval(progress: Progress, now: datetime, min_interval: time
 
     It is a tenth of the time since the last milestone, between `min_interval` and `_MAX_POLL_INTERVAL`.
     """
-    idle_time = now - progress.milestones[-1].at if progress.milestones else timedelta()
+    last_event_at = progress.milestones[-1].at if progress.milestones else now
+    idle_time = now - max(last_event_at, progress.checked_since or last_event_at)
     return min(max(idle_time / 10, min_interval), _MAX_POLL_INTERVAL)

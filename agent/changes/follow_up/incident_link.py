@@ -1,7 +1,7 @@
 """Links a change to its incident.
 
-It checks whether an alert is still firing, and stores the changes that helped as the fix that later, similar
-incidents show.
+It checks whether an alert is still firing, and stores what was changed before the incident ended, which
+later, similar incidents show.
 """
 
 from __future__ import annotations
@@ -17,7 +17,6 @@ from interlock.agent.incidents.fix import (
     Fix,
     build_executed_fix,
     describe_fix,
-    describe_fix_change,
     is_change_part_of_incident,
     list_incident_changes,
 )
@@ -38,7 +37,7 @@ _MAX_ALERT_NAME_LENGTH = 80
 
 @dataclass(frozen=True)
 class IncidentFix:
-    """An incident, and the changes that count as its fix now."""
+    """An incident, and what was changed before it ended."""
 
     incident: Incident
     fix: Fix | None
@@ -94,42 +93,24 @@ def describe_firing_alert(incidents: IncidentStore, change: Change, fix_objects:
     return f"the alert {name}".rstrip()
 
 
-def record_change_outcome_on_incident(
-    connection: Connection, incidents: IncidentStore, incident_fix: IncidentFix, change: Change
-) -> None:
-    """Store the incident's fix if the symptom stayed gone, and correct it after any other final verdict.
-
-    A change that did not help gets a note on the timeline. A fix that a person wrote is not overwritten.
-    """
+def record_incident_fix(connection: Connection, incidents: IncidentStore, incident_fix: IncidentFix) -> None:
+    """Store what was changed before the incident ended. What a person wrote is not overwritten."""
     incident = incident_fix.incident
-    stage = change.follow_up.stage if change.follow_up else None
     stored_fix = incident.fix or {}
     new_fix = incident_fix.fix.to_json() if incident_fix.fix else {}
-    is_correction = stored_fix.get("source") == "change"
-    if stored_fix.get("source") == "cluster" and stage != "held":
-        is_correction = change.id in str(stored_fix["text"])
-    is_proven = stage == "held" and bool(new_fix) and stored_fix.get("source") != "person"
-    if stage == "not_helped":
-        note = f"did not help: {describe_fix_change(change)}"
-        incidents.add_timeline_event(
-            connection, incident.id, "note", note, ", ".join(change.requesters), [change.id]
-        )
-    if change.follow_up and change.follow_up.ran_after_recovery:
-        is_correction = stored_fix.get("source") in ("change", "cluster")
-        note = f"not the fix, because it ran after the recovery: {describe_fix_change(change)}"
-        incidents.add_timeline_event(
-            connection, incident.id, "note", note, ", ".join(change.requesters), [change.id]
-        )
-    if new_fix != stored_fix and (is_correction or is_proven):
+    # A verdict can date the end before a change that was named.
+    is_replaceable = bool(list_fix_change_ids(stored_fix)) or (
+        new_fix and stored_fix.get("source") != "person"
+    )
+    if is_replaceable and new_fix != stored_fix:
         incidents.update_fields(connection, incident.id, fix=new_fix or None)
         if new_fix:
-            principal = str(new_fix["principal"])
             incidents.add_timeline_event(
                 connection,
                 incident.id,
                 "fixed",
                 describe_fix(new_fix),
-                principal,
+                str(new_fix["principal"]),
                 list_fix_change_ids(new_fix),
             )
     schedule_incident_update(connection, incidents, incident.id)

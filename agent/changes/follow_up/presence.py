@@ -1,14 +1,9 @@
-"""Keeps the evidence that a symptom was still there when its change ran.
-
-A series shows that by itself. Without a series or that evidence, the change gets no credit for the end of the symptom.
-"""
+"""Notes when a diagnosis last found a symptom, and when it first did not. Its end lies between the two."""
 
 from __future__ import annotations
 
 from datetime import datetime, timedelta
 
-from interlock.agent.changes.follow_up.outcome import ENDED_BEFORE_CHANGE, NO_DOUBT, Doubt
-from interlock.agent.changes.follow_up.recovery import had_ended_before_change
 from interlock.agent.changes.follow_up.symptom import SymptomObservation, check_symptom
 from interlock.approvals.record.changes import Change
 from interlock.approvals.record.follow_ups import Progress, SymptomToEnd
@@ -19,8 +14,6 @@ from interlock.tools.registry import ToolRunner
 _MIN_CHECK_INTERVAL = timedelta(seconds=15)
 _MAX_INTERVAL_BEFORE_APPROVAL = timedelta(minutes=2)
 _MAX_INTERVAL_IN_LONG_WAIT = timedelta(minutes=15)
-_MAX_CHECK_DELAY = timedelta(minutes=2)
-_MAX_AGE_OF_OFFER = timedelta(seconds=30)
 _LOG_ERROR_LOOKBACK = timedelta(days=1)
 """Before a change, every log error that the diagnosis calls ongoing counts."""
 _ROLLOUT_SYMPTOMS = (Symptom.STARTING, Symptom.NOT_READY)
@@ -59,6 +52,8 @@ def record_presence_after_change(
     is_original = observation.state == "there" and observation.kind == symptom.kind
     if is_original and observation.kind not in _ROLLOUT_SYMPTOMS:
         return _record_presence(progress, now)
+    if observation.state == "there" and observation.kind not in _ROLLOUT_SYMPTOMS:
+        return progress.model_copy(update={"absent_since": None})
     return progress
 
 
@@ -69,34 +64,6 @@ def get_last_seen_time(progress: Progress, symptom: SymptomToEnd) -> datetime | 
     probe = symptom.measured.probe
     unhealthy_times = [sample.at for sample in progress.samples if probe.compute_excess(sample.value)]
     return max(unhealthy_times, default=symptom.measured.baseline.at)
-
-
-def was_seen_gone(progress: Progress, symptom: SymptomToEnd, began_at: datetime) -> bool:
-    """Return whether the last checks before a change that began at `began_at` found no symptom."""
-    if symptom.measured:
-        return had_ended_before_change(progress, symptom.measured)
-    return progress.absent_since is not None and progress.absent_since < began_at
-
-
-def find_presence_doubt(
-    change: Change, progress: Progress, symptom: SymptomToEnd, began_at: datetime
-) -> Doubt:
-    """Say why the symptom may have been over when the change began at `began_at`."""
-    if was_seen_gone(progress, symptom, began_at):
-        return ENDED_BEFORE_CHANGE
-    seen_at = get_last_seen_time(progress, symptom)
-    max_age = compute_check_interval(change, began_at) + _MAX_CHECK_DELAY
-    if seen_at is None or began_at - seen_at > max_age or _is_seen_only_in_offer(progress, symptom, began_at):
-        return Doubt("no check shows that it was still there when the change ran")
-    return NO_DOUBT
-
-
-def _is_seen_only_in_offer(progress: Progress, symptom: SymptomToEnd, began_at: datetime) -> bool:
-    """A change can run before its first check. What the offer saw then counts only while it is fresh."""
-    first_seen_at = symptom.measured.baseline.at if symptom.measured else symptom.seen_at
-    if first_seen_at is None or get_last_seen_time(progress, symptom) != first_seen_at:
-        return False
-    return began_at - first_seen_at > _MAX_AGE_OF_OFFER
 
 
 def _record_presence(progress: Progress, seen_at: datetime) -> Progress:

@@ -55,16 +55,3 @@ def observe_samples(progress: Progress, symptom: MeasuredSymptom, now: datetime)
     if now - (progress.judged_since or now) < timedelta(seconds=symptom.window_seconds):
         return SymptomObservation("unread", f"“{probe.title}” has only just become healthy", is_early=True)
     return SymptomObservation("gone", method="measurement")
-
-
-def had_ended_before_change(progress: Progress, symptom: MeasuredSymptom) -> bool:
-    """Return whether the last sample before the change could act was healthy already.
-
-    One healthy sample is noise if the symptom shows again after it. Two in a row are not.
-    """
-    start = progress.find_stage_time("merged", "applied", "synced")
-    earlier_count = sum(1 for sample in progress.samples if start and sample.at < start)
-    excesses = [symptom.probe.compute_excess(sample.value) for sample in progress.samples]
-    if earlier_count >= 2 and not any(excesses[earlier_count - 2 : earlier_count]):
-        return True
-    return earlier_count >= 1 and not any(excesses[earlier_count - 1 :])

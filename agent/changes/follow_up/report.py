@@ -1,13 +1,14 @@
-"""Reports a measured symptom before and after its fix, as a turn of the conversation with a chart.
+"""Reports a measured symptom before and after a change, as a turn of the conversation with a chart.
 
 A turn carries its evidence, so only people who may read the source see the values.
 """
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from contextlib import suppress
 from dataclasses import dataclass
-from datetime import datetime
+from datetime import timedelta
 from itertools import pairwise
 from math import ceil
 from typing import TYPE_CHECKING, Protocol
@@ -21,7 +22,6 @@ from interlock.agent.answers.charts.model import Chart, ChartMark, ChartSeries
 from interlock.agent.answers.charts.summary import summarize_chart
 from interlock.agent.answers.turns import Turn
 from interlock.agent.changes.follow_up.measurement import describe_value, format_probe_value, get_probe_unit
-from interlock.agent.incidents.fix_readers import list_change_calls
 from interlock.agent.incidents.record import describe_remaining_work, load_incident_record
 from interlock.core.clusters.read_tracking import ObjectNames
 from interlock.core.errors import Forbidden
@@ -31,8 +31,9 @@ if TYPE_CHECKING:
     from interlock.agent.changes.follow_up.series import SymptomSeries
     from interlock.approvals.record.changes import Change
     from interlock.approvals.record.follow_ups import Progress
-    from interlock.approvals.record.symptoms import MeasuredSymptom
+    from interlock.approvals.record.symptoms import MeasuredSymptom, SymptomSample
     from interlock.core.evidence.model import Evidence
+    from interlock.core.evidence.provenance import CallRecord
     from interlock.core.identity import Principal
 
 REPORTED_STAGES = ("gone", "not_helped", "unknown")
@@ -40,7 +41,7 @@ SECOND_LOOK = "again"
 JOB_LOG = "job-log"
 LESSON = "lesson"
 TURN_KEY_PREFIX = "follow:"
-_EVIDENCE_ID = "E1"
+_MAX_CHART_STEPS = 360
 
 
 class ReportServices(VisibilityServices, HasStore, HasApprovals, HasConversations, Protocol):
@@ -49,12 +50,17 @@ class ReportServices(VisibilityServices, HasStore, HasApprovals, HasConversation
 
 @dataclass(frozen=True)
 class RecoveryReport:
-    """A follow-up at one of `REPORTED_STAGES`. `evidence` is that of the series, or else of the newest sample."""
+    """A follow-up at one of `REPORTED_STAGES`.
+
+    `evidence` begins with that of the series, or else of the newest sample. `samples` are the values to draw.
+    """
 
     change: Change
     progress: Progress
     symptom: MeasuredSymptom
-    evidence: Evidence
+    evidence: Sequence[Evidence]
+    samples: Sequence[SymptomSample]
+    request_count: str
     series: SymptomSeries | None = None
 
 
@@ -77,36 +83,47 @@ def store_recovery_report(runtime: ReportServices, requester: Principal, report:
     key = build_turn_key(change.id, report.progress.stage or "")
     if not change.conversation or runtime.conversations.find_turn_by_delivery_key(key):
         return
-    comparison = capitalize_sentence(_compare_values(report))
-    full_text = f"{report.progress.milestones[-1].text} {comparison}"
-    # Good news is shown inside the change's message, which has the verdict already.
-    brief = comparison if report.progress.is_symptom_gone else full_text
-    text = f"{full_text} [{_EVIDENCE_ID}]"
+    comparison = f"{capitalize_sentence(_compare_values(report))} {report.request_count}"
+    evidence_ids = [f"E{number}" for number in range(1, len(report.evidence) + 1)]
+    citations = "".join(f"[{evidence_id}]" for evidence_id in evidence_ids)
+    if report.progress.stage == "gone":
+        # The change's own message has the verdict. It names other changes, which each reader may see or not.
+        brief = comparison
+        text = f"The symptom is gone. {comparison} {citations}"
+    else:
+        brief = f"{report.progress.milestones[-1].text} {comparison}"
+        text = f"{brief} {citations}"
     origins = OriginTracker(runtime, report.symptom.cluster)
-    replaced_by = report.progress.replaced_by  # The verdict names that change.
-    inherited_calls = list_change_calls(runtime, [replaced_by] if replaced_by else [])
+    inherited_calls: list[CallRecord] = []
     finding, finding_turn = load_incident_record(runtime, requester, change.conversation).find_change_finding(
         change
     )
     remaining_work = describe_remaining_work(finding, change)
-    if finding_turn and remaining_work and report.progress.is_symptom_gone:
+    if finding_turn and remaining_work and report.progress.stage == "gone":
         brief += f" {remaining_work}"
         text += f" {remaining_work}"
         inherited_calls += finding_turn.answer.calls
         origins.add_turn_origins([finding_turn])
     answer = build_plain_answer(brief, text)
     details = {
-        "claims": [ClaimOut(text=comparison, evidence=[_EVIDENCE_ID], verified=True)],
-        "evidence": [build_shown_evidence(_EVIDENCE_ID, report.evidence)],
-        "charts": [_build_recovery_chart(report)],
-        "limits": list(report.evidence.limits),
+        "claims": [ClaimOut(text=comparison, evidence=evidence_ids, verified=True)],
+        "evidence": list(map(build_shown_evidence, evidence_ids, report.evidence)),
+        "charts": [_build_recovery_chart(report, evidence_ids)],
+        "limits": list(dict.fromkeys(limit for evidence in report.evidence for limit in evidence.limits)),
     }
     answer_json = answer.model_copy(update=details).model_dump(mode="json")
     stored_answer = add_call_records(
-        answer_json, [report.evidence], inherited_calls, ObjectNames(), runtime.sources
+        answer_json, report.evidence, inherited_calls, ObjectNames(), runtime.sources
     )
-    origins.add_evidence_origins(report.evidence)
-    turn = Turn(change.conversation, f"Did {change.id} help?", stored_answer, origins.to_json(), key=key)
+    for evidence in report.evidence:
+        origins.add_evidence_origins(evidence)
+    turn = Turn(
+        change.conversation,
+        f"How is the symptom after {change.id}?",
+        stored_answer,
+        origins.to_json(),
+        key=key,
+    )
     with suppress(Forbidden):  # another person's own conversation; the change's page still has the verdict
         runtime.conversations.add_turn(turn, requester, shared=True)
 
@@ -125,33 +142,31 @@ def _compare_values(report: RecoveryReport) -> str:
     return f"{value_now}; when the fix was offered, it was {value_before}."
 
 
-def _build_recovery_chart(report: RecoveryReport) -> Chart:
+def _build_recovery_chart(report: RecoveryReport, evidence_ids: Sequence[str]) -> Chart:
     """Draw the samples, with a mark at the change. Each time step shows its worst value."""
     symptom = report.symptom
-    samples = list((report.series or report.progress).samples)
-    changed_at: datetime = report.progress.changed_at or samples[0].at
-    if report.series and not report.progress.find_stage_time("synced"):
-        changed_at = report.series.written_at
-    elif samples[0].at >= changed_at:
-        samples.insert(0, symptom.baseline)
-    start = min(sample.at for sample in samples)
+    samples = report.samples
+    end = samples[-1].at
     gaps = sorted((later.at - earlier.at).total_seconds() for earlier, later in pairwise(samples))
     # Wide enough for most pauses between samples; a longer pause stays a gap.
     usual_gap = gaps[(len(gaps) - 1) * 9 // 10] if gaps else 0
-    span_seconds = (max(sample.at for sample in samples) - start).total_seconds()
-    step_seconds = ceil(max(usual_gap, span_seconds / 200, 1))
-    values: list[float | None] = [None] * (int(span_seconds // step_seconds) + 1)
+    step_seconds = ceil(max(usual_gap, (end - samples[0].at).total_seconds() / _MAX_CHART_STEPS, 1))
+    step = timedelta(seconds=step_seconds)
+    # The steps are counted from the end, so that the last one holds only the newest minute.
+    step_count = (end - samples[0].at) // step + 1
+    values: list[float | None] = [None] * step_count
     for sample in sorted(samples, key=lambda sample: symptom.probe.compute_excess(sample.value)):
-        values[int((sample.at - start).total_seconds() // step_seconds)] = sample.value
+        values[-1 - (end - sample.at) // step] = sample.value
+    changed_at = report.progress.changed_at or samples[0].at
     chart = Chart(
         kind="line",
         title=capitalize_sentence(symptom.probe.title),
         unit=get_probe_unit(symptom.probe),
-        start=start,
+        start=end - (step_count - 1) * step,
         step_seconds=step_seconds,
         series=(ChartSeries(name=symptom.probe.title, values=tuple(values)),),
         marks=(ChartMark(kind="change", at=changed_at, label=f"{report.change.id} in effect"),),
         limit=symptom.probe.bound,
-        evidence=(_EVIDENCE_ID,),
+        evidence=tuple(evidence_ids),
     )
     return chart.model_copy(update={"summary": summarize_chart(chart)})

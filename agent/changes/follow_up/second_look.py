@@ -1,4 +1,4 @@
-"""Investigates again after a fix that did not help. The answer can offer a fix, but cannot request one.
+"""Investigates again when a problem still shows after a change. The answer can offer a fix, but cannot request one.
 
 If somebody in the channel may not see the answer, it goes to the requester alone.
 """
@@ -44,7 +44,9 @@ def investigate_again(runtime: RecoveryServices, requester: Principal, change: C
     if runtime.conversations.find_turn_by_delivery_key(key):
         return
     description = describe_change_request(change.action, change.args)
-    text = f"{change.id} ({description}) did not end the problem. Why is it still failing, and should we undo it?"
+    text = f"A problem still shows after {change.id} ({description}). Why is it still failing, and should we undo it?"
+    if change.state == "FAILED":
+        text = f"{change.id} ({description}) was made, and failed. Why, and should we undo it?"
     if change.follow_up and change.follow_up.request_outcome == "failed":
         text = f"What {change.id} ({description}) started has failed. Why did this newest attempt fail?"
     thread = ThreadStore(runtime.store, SystemClock()).find_conversation_thread(change.conversation)

@@ -1,9 +1,6 @@
-"""Reads a metric around the write of a fix, and finds its recovery.
+"""Reads a metric around the write of a change, and finds its recovery.
 
 The values lie on a grid that begins at the write, so every check finds the same times.
-A symptom was already ending if under a tenth of it was left, or if it was falling and the write did not double that
-pace. One that came and went must stay away for over twice its longest pause of the five minutes before the write. A
-gap prevents credit if it lies in the minute before the write, may hide a healthy minute before a relapse, or is long.
 """
 
 from __future__ import annotations
@@ -18,11 +15,12 @@ from math import ceil, inf
 from pydantic import JsonValue
 
 from interlock.agent.changes.follow_up.measurement import describe_bound, format_probe_value
-from interlock.agent.changes.follow_up.outcome import ALREADY_ENDING, NO_DOUBT, Doubt, SymptomTimeouts
+from interlock.agent.changes.follow_up.outcome import SymptomTimeouts
 from interlock.agent.changes.follow_up.symptom import SymptomObservation
+from interlock.approvals.record.follow_ups import SymptomState
 from interlock.approvals.record.symptoms import MeasuredSymptom, SymptomProbe, SymptomSample
 from interlock.core.clock import format_time
-from interlock.core.errors import InterlockError, StoreFailed
+from interlock.core.errors import suppress_read_errors
 from interlock.core.evidence.good_news import Unproven, conclude_good_news
 from interlock.core.evidence.model import Evidence
 from interlock.core.text.wording import format_duration, format_time_of_day
@@ -32,7 +30,7 @@ from interlock.tools.sources.metrics.report import MetricReport, SeriesRow
 SETTLING_TIME = timedelta(minutes=1)
 """A series may take this long to show a change, and has recovered once it is healthy for this long."""
 _STEP = timedelta(seconds=5)
-_MAX_HEALTHY_GAP = timedelta(seconds=20)
+MAX_HEALTHY_GAP = timedelta(seconds=20)
 _TIME_BEFORE_WRITE = timedelta(minutes=5)
 _REMNANT_SHARE = 0.1
 _SAMPLES_PER_MINUTE = SETTLING_TIME // _STEP
@@ -40,12 +38,12 @@ _SAMPLES_PER_MINUTE = SETTLING_TIME // _STEP
 
 @dataclass(frozen=True)
 class SymptomSeries:
-    """The worst value at each time, oldest first. `last_written_at` is the write of the fix's newest change."""
+    """The worst value at each time, oldest first. `baseline` is the value at which the symptom was first measured."""
 
     probe: SymptomProbe
     samples: Sequence[SymptomSample]
     written_at: datetime
-    last_written_at: datetime
+    baseline: SymptomSample
     evidence: Evidence
 
     def find_sample(self, moment: datetime) -> SymptomSample | None:
@@ -64,42 +62,19 @@ class SymptomSeries:
 
     @cached_property
     def recovery(self) -> SymptomSample | None:
-        """The first sample of the first healthy minute that reaches beyond the last write."""
+        """The first sample of the first healthy minute that reaches beyond the write."""
         for first, last in self._healthy_runs:
-            if last.at - max(first.at, self.last_written_at) >= SETTLING_TIME:
+            if last.at - max(first.at, self.written_at) >= SETTLING_TIME:
                 return first
         return None
 
-    def find_trend_doubt(self) -> Doubt:
-        """Say why the course before the write may explain the recovery."""
-        assert self.before and self.recovery
-        recovered_at = self.recovery.at
-        # A gap proves no health, but it must not remove a doubt either.
-        possible_runs = self._list_healthy_runs(max_gap=timedelta.max)
-        healthy_since = max(first.at for first, _ in possible_runs if first.at <= recovered_at)
-        if healthy_since <= self.written_at or self._was_ending(self.before, recovered_at):
-            return ALREADY_ENDING
-        if (
-            len(self._last_minute) < _SAMPLES_PER_MINUTE
-            or self._last_minute[-1].at + _STEP <= self.written_at
-        ):
-            return Doubt("it lacks data from the minute before the change")
-        if any(
-            self._may_be_healthy_minute(first, last)
-            for first, last in possible_runs
-            if last.at < healthy_since
-        ):
-            return Doubt("it has a gap after the change, and may have ended and come back")
-        symptom_times = [sample.at for sample in self.samples if self.shows_symptom(sample)]
-        onset = min(symptom_times, default=self.written_at)
-        pauses = [
-            last.at + _STEP - first.at for first, last in possible_runs if onset < first.at <= self.written_at
-        ]
-        returned_at = next((moment for moment in symptom_times if moment > recovered_at), None)
-        relief_duration = (returned_at or self.samples[-1].at) - recovered_at
-        if pauses and relief_duration <= 2 * max(pauses):
-            return Doubt("it also came and went before the change", is_temporary=returned_at is None)
-        return NO_DOUBT
+    @property
+    def present_recovery(self) -> SymptomSample | None:
+        """The first sample of the healthy stretch that goes on now, if it has lasted for a minute."""
+        for first, last in self._healthy_runs[-1:]:
+            if last == self.samples[-1] and last.at - first.at >= SETTLING_TIME:
+                return first
+        return None
 
     def is_healthy_at(self, moment: datetime) -> bool:
         """Return whether the minute up to a moment was healthy. Anything shorter may be a single scrape."""
@@ -110,9 +85,8 @@ class SymptomSeries:
         return False
 
     def shows_symptom(self, sample: SymptomSample | None) -> bool:
-        """Return whether a sample is more than half as bad as the one before the write."""
-        excess_before = self._compute_excess(self.before) if self.before else 0
-        return sample is not None and self._compute_excess(sample) > excess_before / 2
+        """Return whether a sample is more than half as bad as the symptom was."""
+        return sample is not None and self._compute_excess(sample) > self._full_excess / 2
 
     def confirm_recovery(
         self, deadline: datetime, timeouts: SymptomTimeouts, now: datetime
@@ -121,8 +95,8 @@ class SymptomSeries:
         title = f"“{self.probe.title}”"
         if self.samples and self.find_sample(now) is None:
             return SymptomObservation("unread", f"a series of {title} has vanished")
-        if self.before is None:
-            return SymptomObservation("unread", f"{title} has no data from before the change")
+        if not self.samples:
+            return SymptomObservation("unread", f"{title} has no series")
         if self.recovery is None:
             return SymptomObservation(
                 "unread", f"{title} has been healthy for less than a minute", is_early=True
@@ -133,10 +107,11 @@ class SymptomSeries:
         if relapse := self._find_relapse(watched_samples, counts_partial=self.recovery.at <= deadline):
             text = f"{title} outside the healthy range at {format_time_of_day(relapse.at, now)}"
             return SymptomObservation("there", text, "measurement")
-        if self.recovery.at > deadline:
-            return SymptomObservation("better", f"{title} was not seen healthy in time")
         excesses = list(filter(None, map(self._compute_excess, watched_samples)))
-        blip_limit = max(_REMNANT_SHARE * self._compute_excess(self.before), abs(self.probe.bound))
+        if self.recovery.at > deadline:
+            state: SymptomState = "better" if excesses else "unread"
+            return SymptomObservation(state, f"{title} was not seen healthy in time")
+        blip_limit = max(_REMNANT_SHARE * self._full_excess, abs(self.probe.bound))
         if sum(excess > blip_limit for excess in excesses) >= _SAMPLES_PER_MINUTE:
             return SymptomObservation("better", f"{title} was at times far outside the healthy range")
         if len(excesses) >= max(_SAMPLES_PER_MINUTE, len(watched_samples) / 2):
@@ -149,14 +124,13 @@ class SymptomSeries:
 
     def describe_course(self, *, is_gone: bool, is_write_estimated: bool) -> str:
         """Describe the series: `waiting jobs: 670 before, 1 after 20 seconds (healthy is at most 50)`."""
-        assert self.before
         after = self.samples[-1]
         if is_gone and self.recovery and self.recovery.at > self.written_at:
             after = self.recovery
         elif not is_gone:
             later_samples = (sample for sample in reversed(self.samples) if sample.at > self.written_at)
             after = next(filter(self._compute_excess, later_samples), after)
-        value_before = format_probe_value(self.probe, self.before.value)
+        value_before = format_probe_value(self.probe, self.before.value) if self.before else "no value"
         value_after = format_probe_value(self.probe, after.value)
         delay = format_duration(after.at - self.written_at)
         course = f"{value_before} before, {value_after} after {delay}"
@@ -168,30 +142,18 @@ class SymptomSeries:
             course = f"{value_before} before"
         return f"{self.probe.title}: {course} ({describe_bound(self.probe)})"
 
-    def _may_be_healthy_minute(self, first: SymptomSample, last: SymptomSample) -> bool:
-        """Return whether a healthy stretch after the write lasts a minute with the gaps beside it. A symptom follows it."""
-        start = max((sample.at + _STEP for sample in self.samples if sample.at < first.at), default=first.at)
-        end = min(sample.at - _STEP for sample in self.samples if sample.at > last.at)
-        return end - max(start, self.last_written_at) >= SETTLING_TIME
-
-    def _was_ending(self, before: SymptomSample, recovered_at: datetime) -> bool:
-        """Return whether only a remnant near the bound was left, or the last minute's fall explains the recovery."""
-        excess = self._compute_excess(before)
-        peak = max(self._compute_excess(sample) for sample in self.samples if sample.at <= self.written_at)
-        if excess <= min(_REMNANT_SHARE * peak, abs(self.probe.bound)):
-            return True
-        fall_per_minute = max(map(self._compute_excess, self._last_minute)) - excess
-        # The grid repeats a value until the next scrape, while the fall goes on.
-        scraped_at = next(sample.at for sample in self._last_minute if sample.value == before.value)
-        recovery_minutes = (recovered_at - scraped_at) / SETTLING_TIME
-        return fall_per_minute * recovery_minutes > excess / 2
+    @cached_property
+    def _full_excess(self) -> float:
+        """How bad the symptom was at the write. If it did not show then, how bad it was at first."""
+        return (self._compute_excess(self.before) if self.before else 0) or self._compute_excess(
+            self.baseline
+        )
 
     def _find_relapse(
         self, samples: Sequence[SymptomSample], *, counts_partial: bool
     ) -> SymptomSample | None:
         """Return where the symptom is back: by half, or by more than a remnant for over a minute on end."""
-        assert self.before
-        remnant = _REMNANT_SHARE * self._compute_excess(self.before)
+        remnant = _REMNANT_SHARE * self._full_excess
         for is_bad, group in groupby(samples, lambda sample: self._compute_excess(sample) > remnant):
             run = list(group)
             is_long = counts_partial and run[-1].at - run[0].at >= SETTLING_TIME
@@ -207,9 +169,6 @@ class SymptomSeries:
 
     @cached_property
     def _healthy_runs(self) -> list[tuple[SymptomSample, SymptomSample]]:
-        return self._list_healthy_runs(_MAX_HEALTHY_GAP)
-
-    def _list_healthy_runs(self, max_gap: timedelta) -> list[tuple[SymptomSample, SymptomSample]]:
         """Return the first and the last sample of each stretch without an unhealthy value or a longer gap."""
         last_by_first: dict[SymptomSample, SymptomSample] = {}
         first = None
@@ -217,7 +176,7 @@ class SymptomSeries:
             if self._compute_excess(sample):
                 first = None
             else:
-                if first is None or sample.at - last_by_first[first].at > max_gap:
+                if first is None or sample.at - last_by_first[first].at > MAX_HEALTHY_GAP:
                     first = sample
                 last_by_first[first] = sample
         return list(last_by_first.items())
@@ -227,34 +186,38 @@ class SymptomSeries:
 
 
 def read_series(
-    tool_runner: ToolRunner, symptom: MeasuredSymptom, write_times: Sequence[datetime], now: datetime
+    tool_runner: ToolRunner, symptom: MeasuredSymptom, written_at: datetime, now: datetime
 ) -> SymptomSeries | None:
-    """Read from five minutes before the first listed write until now. Return None if that fails, also in part."""
-    probe = symptom.probe
-    written_at = write_times[0].replace(microsecond=0)
+    """Read from five minutes before the write until now. Return None if that fails, also in part."""
+    written_at = written_at.replace(microsecond=0)
     start = written_at - _TIME_BEFORE_WRITE
     end = written_at + max((now - written_at) // _STEP, 0) * _STEP
-    query_args: dict[str, JsonValue] = {
-        "query": probe.query,
-        "source": probe.source,
-        "cluster": symptom.cluster,
-        "minutes": ceil((end - start) / timedelta(minutes=1)),
-        "step": _STEP.seconds,
-        "at": format_time(end),
-    }
-    try:
-        evidence = tool_runner.call_tool("metrics_query", query_args)
-    except StoreFailed:
-        raise
-    except InterlockError:
-        return None
-    if isinstance(conclude_good_news("gone", evidence.gaps), Unproven):
+    evidence = query_range(tool_runner, symptom, start=start, end=end, step=_STEP)
+    if evidence is None:
         return None
     rows = evidence.parse_data(MetricReport).series
-    samples = [sample for sample in _list_worst_samples(probe, rows) if sample.at >= start]
+    samples = [sample for sample in list_worst_samples(symptom.probe, rows) if sample.at >= start]
     if vanished_at := _find_vanishing_time(symptom, rows, written_at):
         samples = [sample for sample in samples if sample.at <= vanished_at]
-    return SymptomSeries(probe, samples, written_at, max(write_times), evidence)
+    return SymptomSeries(symptom.probe, samples, written_at, symptom.baseline, evidence)
+
+
+def query_range(
+    tool_runner: ToolRunner, symptom: MeasuredSymptom, *, start: datetime, end: datetime, step: timedelta
+) -> Evidence | None:
+    """Return the symptom's values in a period, or None if they could not all be read."""
+    query_args: dict[str, JsonValue] = {
+        "query": symptom.probe.query,
+        "source": symptom.probe.source,
+        "cluster": symptom.cluster,
+        "minutes": ceil((end - start) / timedelta(minutes=1)),
+        "step": step.seconds,
+        "at": format_time(end),
+    }
+    with suppress_read_errors():
+        evidence = tool_runner.call_tool("metrics_query", query_args)
+        return None if isinstance(conclude_good_news("gone", evidence.gaps), Unproven) else evidence
+    return None
 
 
 def has_series_recovered(
@@ -262,7 +225,7 @@ def has_series_recovered(
 ) -> bool:
     """Return whether the series that showed the symptom at `seen_at` are still there, and healthy."""
     grid_start = now - ceil((now - seen_at) / _STEP) * _STEP
-    series = read_series(tool_runner, symptom, [grid_start], now)
+    series = read_series(tool_runner, symptom, grid_start, now)
     return series is not None and series.is_healthy_at(now)
 
 
@@ -271,7 +234,7 @@ def is_replica_label(name: str) -> bool:
     return name == "instance" or "pod" in name
 
 
-def _list_worst_samples(probe: SymptomProbe, rows: Sequence[SeriesRow]) -> list[SymptomSample]:
+def list_worst_samples(probe: SymptomProbe, rows: Sequence[SeriesRow]) -> list[SymptomSample]:
     choose_worst = min if probe.at_most is None else max
     value_by_time: dict[float, float] = {}
     for row in rows:

@@ -1,18 +1,19 @@
-"""Notices a workload that a fix touched, and whose pods have failed since the fix was requested.
+"""Notices a workload that a change touched, and whose pods have failed since the change was requested.
 
 It judges pods only. A workload that is deleted or scaled to zero lacks no pod, so it does not count.
-A fix touches its target, the users of a ConfigMap or claim, an autoscaler's workload and the workloads of a Helm
-release. A new failure makes the verdict `unknown`. No undo is suggested then, because the first symptom could return.
+A change touches its target, the users of a ConfigMap or claim, an autoscaler's workload and the workloads of a Helm
+release. A new failure prevents `gone`. No undo is suggested then, because the first symptom could return.
 """
 
 from __future__ import annotations
 
-from collections.abc import Sequence
 from contextlib import suppress
 from datetime import datetime
 
+from pydantic import JsonValue
+
 from interlock.agent.changes.follow_up.helm_release import list_rolled_back_workloads
-from interlock.agent.changes.follow_up.replaced_pods import list_workload_pods
+from interlock.agent.changes.follow_up.made_changes import list_targets
 from interlock.agent.changes.follow_up.symptom import (
     SymptomObservation,
     describe_symptom_kind,
@@ -20,7 +21,6 @@ from interlock.agent.changes.follow_up.symptom import (
     list_affected_objects,
     mask_name_outside_namespace,
 )
-from interlock.agent.changes.follow_up.thread_fix import list_step_targets
 from interlock.approvals.record.changes import Change
 from interlock.approvals.settings import ApprovalsSettings
 from interlock.core.clock import parse_time
@@ -29,8 +29,10 @@ from interlock.core.errors import InterlockError, NotFound, StoreFailed, suppres
 from interlock.core.formats.json_view import JsonView, view_json
 from interlock.tools.analysis.diagnose.problem import Symptom
 from interlock.tools.registry import ToolRunner
+from interlock.tools.sources.kubernetes.query import QueryData, QueryRow
 
-_WORKLOAD_KINDS = ("Deployment", "StatefulSet", "DaemonSet")
+WORKLOAD_KINDS = ("Deployment", "StatefulSet", "DaemonSet")
+_MAX_LISTED_PODS = 2_000
 POD_FAILURES = (
     Symptom.OOM_KILLED,
     Symptom.CRASH,
@@ -49,7 +51,7 @@ POD_FAILURES = (
 
 def check_touched_workloads(
     tool_runner: ToolRunner,
-    fix_changes: Sequence[Change],
+    change: Change,
     settings: ApprovalsSettings,
     *,
     restarts_since: datetime | None = None,
@@ -58,12 +60,11 @@ def check_touched_workloads(
 
     Otherwise the state is `gone`, and the description names an older failure, which could hide a new one.
     """
-    namespace = fix_changes[0].namespace
-    requested_at = min(change.requested_at for change in fix_changes)
+    namespace = change.namespace
     try:
         observations = []
-        for workload in _list_touched_workloads(tool_runner, fix_changes, settings):
-            observation = _check_workload(tool_runner, workload, namespace, requested_at)
+        for workload in _list_touched_workloads(tool_runner, change, settings):
+            observation = _check_workload(tool_runner, workload, namespace, change.requested_at)
             if restarts_since and not observation.description:
                 observation = _check_restarts(tool_runner, workload, namespace, restarts_since)
             observations.append(observation)
@@ -80,20 +81,18 @@ def check_touched_workloads(
 def can_touch_workloads(tool_runner: ToolRunner, change: Change, settings: ApprovalsSettings) -> bool:
     """Return whether a change touches a workload, or that cannot be read."""
     with suppress_read_errors():
-        return bool(_list_touched_workloads(tool_runner, [change], settings))
+        return bool(_list_touched_workloads(tool_runner, change, settings))
     return True
 
 
 def _list_touched_workloads(
-    tool_runner: ToolRunner, fix_changes: Sequence[Change], settings: ApprovalsSettings
+    tool_runner: ToolRunner, change: Change, settings: ApprovalsSettings
 ) -> list[ObjectRef]:
-    objects = []
-    for change in fix_changes:
-        objects += list_rolled_back_workloads(tool_runner, change, settings)
-        for target in filter(None, list_step_targets(change)):
-            objects += list_affected_objects(tool_runner, target)
-            objects += _list_scaled_workloads(tool_runner, target)
-    return [workload for workload in dict.fromkeys(objects) if workload.kind in _WORKLOAD_KINDS]
+    objects = [*list_rolled_back_workloads(tool_runner, change, settings)]
+    for target in list_targets(change):
+        objects += list_affected_objects(tool_runner, target)
+        objects += _list_scaled_workloads(tool_runner, target)
+    return [workload for workload in dict.fromkeys(objects) if workload.kind in WORKLOAD_KINDS]
 
 
 def _list_scaled_workloads(tool_runner: ToolRunner, target: ObjectRef) -> list[ObjectRef]:
@@ -125,7 +124,7 @@ def _check_workload(
         return SymptomObservation(
             "gone",
             f"But {name}, which the change touched, has {ready_count} of {pod_count} pods ready. "
-            "It was failing before the request, so I cannot tell whether the change made it worse.",
+            "It was failing before the request too.",
         )
     if not diagnosis.problems and not diagnosis.is_complete:
         return SymptomObservation("unread", f"{name} lacks ready pods and could not be diagnosed")
@@ -161,3 +160,14 @@ def read_object(tool_runner: ToolRunner, ref: ObjectRef) -> JsonView | None:
     with suppress(NotFound):
         return view_json(tool_runner.call_tool("kubernetes_get", object_args).data)
     return None
+
+
+def list_workload_pods(tool_runner: ToolRunner, workload: ObjectRef) -> list[QueryRow]:
+    query_args: dict[str, JsonValue] = {
+        "kind": "pods",
+        "namespace": workload.namespace,
+        "where": [{"attribute": "owner", "value": workload.name}],
+        "limit": _MAX_LISTED_PODS,
+    }
+    rows = tool_runner.call_tool("kubernetes_query", query_args).parse_data(QueryData).rows
+    return [row for row in rows if row.owner == workload.name and row.created]

@@ -1,6 +1,6 @@
-"""Notices a symptom that ended only because its workload no longer runs.
+"""Notices a symptom that cannot be measured, because its workload no longer runs.
 
-To stop a workload so that another one recovers is a real fix.
+A workload may stop while the symptom of another one is measured.
 """
 
 from __future__ import annotations
@@ -8,8 +8,7 @@ from __future__ import annotations
 import re
 from collections.abc import Sequence
 
-from interlock.agent.changes.follow_up.outcome import NO_DOUBT, Doubt
-from interlock.agent.changes.follow_up.symptom import mask_name_outside_namespace
+from interlock.agent.changes.follow_up.symptom import SymptomObservation, mask_name_outside_namespace
 from interlock.agent.investigation.names import parse_object_ref
 from interlock.approvals.record.follow_ups import SymptomToEnd
 from interlock.approvals.record.symptoms import SymptomProbe
@@ -30,55 +29,66 @@ _NAMESPACE_MATCHER = re.compile(r'namespace ?= ?"([a-z0-9-]{1,63})"')
 _NAME_PATTERN = re.compile(r"[a-z0-9-]+")
 
 
-def find_stop_doubt(
+def check_workloads_run(
     tool_runner: ToolRunner, symptom: SymptomToEnd, targets: Sequence[ObjectRef], namespace: str
-) -> Doubt:
-    """Say whether the symptom may be gone only because something stopped. The fix changed `targets`."""
+) -> SymptomObservation:
+    """Return `unread` if the symptom may be absent only because something stopped. The change wrote `targets`.
+
+    Otherwise the state is `gone`, and the description can be a sentence that limits the verdict.
+    """
     with suppress_read_errors():
-        if symptom.measured:
-            return _find_measured_doubt(tool_runner, symptom.measured.probe, targets, namespace)
-        return _find_diagnosed_doubt(tool_runner, symptom, namespace)
-    return Doubt("I could not read whether its workload still runs", is_temporary=True)
+        if symptom.measured is None:
+            return _check_diagnosed_workloads(tool_runner, symptom, namespace)
+        stop_text = _describe_measured_stop(tool_runner, symptom.measured.probe, targets, namespace)
+        return SymptomObservation("unread" if stop_text else "gone", stop_text)
+    return SymptomObservation("unread", "I could not read whether its workload still runs")
 
 
-def _find_diagnosed_doubt(tool_runner: ToolRunner, symptom: SymptomToEnd, namespace: str) -> Doubt:
+def _check_diagnosed_workloads(
+    tool_runner: ToolRunner, symptom: SymptomToEnd, namespace: str
+) -> SymptomObservation:
     """The first subject is the cause, and the others suffer from it. Only the cause may stop."""
     subjects = list(filter(None, map(parse_object_ref, symptom.subjects)))
     for sufferer in subjects[1:] or subjects:
         if stop_text := _describe_stop(tool_runner, sufferer, namespace):
-            return Doubt(stop_text, is_temporary=True)
+            return SymptomObservation("unread", stop_text)
     if len(subjects) > 1 and (stop_text := _describe_stop(tool_runner, subjects[0], namespace)):
-        return Doubt(caveat=f"Its cause is stopped, not repaired: {stop_text}.")
-    return NO_DOUBT
+        return SymptomObservation("gone", f"But {stop_text}.")
+    return SymptomObservation("gone")
 
 
-def _find_measured_doubt(
+def _describe_measured_stop(
     tool_runner: ToolRunner, probe: SymptomProbe, targets: Sequence[ObjectRef], namespace: str
-) -> Doubt:
+) -> str:
     # A healthy number from logs needs lines of work, and a backlog does not fall when its consumer stops.
     if not probe.query:
-        return NO_DOUBT
+        return ""
     stop_text_by_target = {target: _describe_stop(tool_runner, target, namespace) for target in targets}
     stopped_targets = [target for target, stop_text in stop_text_by_target.items() if stop_text]
-    if not stopped_targets:
-        return NO_DOUBT
     for target in stopped_targets:
         if _is_named_in_query(target.name, probe.query):
-            return Doubt(stop_text_by_target[target], is_temporary=True)
-    if probe.at_least is not None or _names_running_workload(tool_runner, probe.query, namespace):
-        return NO_DOUBT
-    stop_text = stop_text_by_target[stopped_targets[0]]
-    return Doubt(f"{stop_text}, and the number names no other workload that runs", is_temporary=True)
+            return stop_text_by_target[target]
+    if probe.at_least is not None:
+        return ""
+    namespace_match = _NAMESPACE_MATCHER.search(probe.query)
+    query_namespace = namespace_match[1] if namespace_match else namespace
+    if not (stopped_targets or (namespace and query_namespace == namespace)):
+        return ""  # The requester may have no right to list the workloads there.
+    named_workloads = _list_named_workloads(tool_runner, probe.query, query_namespace)
+    stop_texts = [_describe_stop(tool_runner, workload, namespace) for workload in named_workloads]
+    if not all(stop_texts):
+        return ""
+    if stopped_targets:
+        return f"{stop_text_by_target[stopped_targets[0]]}, and the number names no other workload that runs"
+    return stop_texts[0] if stop_texts else ""
 
 
-def _names_running_workload(tool_runner: ToolRunner, query: str, default_namespace: str) -> bool:
-    namespace_match = _NAMESPACE_MATCHER.search(query)
-    namespace = namespace_match[1] if namespace_match else default_namespace
+def _list_named_workloads(tool_runner: ToolRunner, query: str, namespace: str) -> list[ObjectRef]:
     list_args = {"kind": "workloads", "namespace": namespace, "limit": _MAX_LISTED_WORKLOADS}
     rows = tool_runner.call_tool("kubernetes_query", list_args).parse_data(QueryData).rows
-    workloads = [ObjectRef(row.kind, row.namespace, row.name) for row in rows]
-    named_workloads = [workload for workload in workloads if _is_named_in_query(workload.name, query)]
-    return any(not _describe_stop(tool_runner, workload, namespace) for workload in named_workloads)
+    return [
+        ObjectRef(row.kind, row.namespace, row.name) for row in rows if _is_named_in_query(row.name, query)
+    ]
 
 
 def _is_named_in_query(name: str, query: str) -> bool:

@@ -202,6 +202,14 @@ def classify_symptom_state(
     return SymptomObservation("gone")
 
 
+def list_symptom_objects(symptom: SymptomToEnd) -> list[ObjectRef]:
+    """Return the objects that have the symptom."""
+    objects = list(filter(None, map(parse_object_ref, symptom.subjects)))
+    if symptom.measured and symptom.measured.probe.workload:
+        objects.append(ObjectRef("", symptom.measured.probe.namespace, symptom.measured.probe.workload))
+    return objects
+
+
 def is_same_fault(symptom: SymptomToEnd, other_symptom: SymptomToEnd) -> bool:
     if symptom.measured and other_symptom.measured:
         # A model words the title and chooses the bound anew for each offer.

@@ -1,4 +1,4 @@
-"""Dates the end of a symptom that has no series, from the log lines or the pods themselves.
+"""Dates the end of a symptom, from its series, its log lines or its pods.
 
 Where they do not show it, the end is the first check that found no symptom.
 """
@@ -9,13 +9,13 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from datetime import datetime, timedelta
 
-from interlock.agent.changes.follow_up.measurement import MIN_TELLING_LINES, search_probe_lines
+from interlock.agent.changes.follow_up.measurement import search_probe_lines
 from interlock.agent.changes.follow_up.presence import get_last_seen_time
-from interlock.agent.changes.follow_up.replaced_pods import list_symptom_objects, list_workload_pods
-from interlock.agent.changes.follow_up.series import SETTLING_TIME
-from interlock.agent.changes.follow_up.side_effects import POD_FAILURES, read_object
+from interlock.agent.changes.follow_up.series import MAX_HEALTHY_GAP, SETTLING_TIME
+from interlock.agent.changes.follow_up.side_effects import POD_FAILURES, list_workload_pods, read_object
+from interlock.agent.changes.follow_up.symptom import list_symptom_objects
 from interlock.approvals.record.follow_ups import Progress, SymptomToEnd
-from interlock.approvals.record.symptoms import MeasuredSymptom
+from interlock.approvals.record.symptoms import MeasuredSymptom, SymptomProbe, SymptomSample
 from interlock.core.clock import parse_time
 from interlock.core.clusters.objects import ObjectRef
 from interlock.core.errors import suppress_read_errors
@@ -24,19 +24,28 @@ from interlock.tools.registry import ToolRunner
 _MAX_READ_PODS = 20
 _NEXT_POD_DELAY = timedelta(seconds=5)
 """A rollout creates its next pod as soon as the one before is ready."""
+_MAX_UNCHECKED_TIME = timedelta(minutes=3)
 _TOLERATED_PART_OF_RISE = 0.1
 
 
 @dataclass(frozen=True)
 class SymptomEnd:
-    """Without `is_exact`, the symptom ended by that time. `shows_symptom` means that its last traces were read."""
+    """Without `is_exact`, the symptom ended by that time."""
 
     at: datetime
     is_exact: bool = True
-    shows_symptom: bool = False
 
-    def format_sentence(self) -> str:
-        return f"Ended {'at' if self.is_exact else 'by'} {self.at:%H:%M:%S} UTC."
+
+def date_recovery(
+    probe: SymptomProbe, samples: Sequence[SymptomSample], recovery: SymptomSample
+) -> SymptomEnd:
+    """Return the first healthy value after the last unhealthy one before a recovery. A gap leaves the time open."""
+    first_healthy = recovery
+    for sample in reversed([sample for sample in samples if sample.at < recovery.at]):
+        if probe.compute_excess(sample.value):
+            return SymptomEnd(first_healthy.at, is_exact=first_healthy.at - sample.at <= MAX_HEALTHY_GAP)
+        first_healthy = sample
+    return SymptomEnd(first_healthy.at, is_exact=False)
 
 
 def measure_symptom_end(
@@ -44,7 +53,7 @@ def measure_symptom_end(
 ) -> SymptomEnd:
     """Return when a symptom ended that the last check did not find."""
     seen_at = get_last_seen_time(progress, symptom) or written_at
-    clean_at = progress.clean_since or now
+    clean_at = progress.absent_since or progress.clean_since or now
     end = None
     with suppress_read_errors():
         if measured := symptom.measured:
@@ -57,7 +66,9 @@ def measure_symptom_end(
             )
             for workload in list_symptom_objects(symptom) if symptom.kind in POD_FAILURES else ():
                 end_times += _list_ready_times(tool_runner, workload, seen_at)
-            end = SymptomEnd(max(end_times)) if end_times else None
+            if end_times:
+                # After a long time without a check, the pods that recovered first may be gone.
+                end = SymptomEnd(max(end_times), is_exact=max(end_times) - seen_at <= _MAX_UNCHECKED_TIME)
     return end if end and end.at <= clean_at else SymptomEnd(clean_at, is_exact=False)
 
 
@@ -76,17 +87,12 @@ def _find_end_in_log(
     if healthy_index >= len(lines):
         return None
     ended_at = lines[healthy_index][0]
-    if (
-        healthy_index == 0
-    ):  # A pod's log goes with the pod. If all lines are new, the first one dates the end.
-        return SymptomEnd(max(ended_at, seen_at)) if ended_at > written_at else None
+    if healthy_index == 0:
+        # A pod's log goes with the pod. If all lines are new, the symptom had ended by the first one.
+        return SymptomEnd(max(ended_at, seen_at), is_exact=False) if ended_at > written_at else None
     if ended_at < seen_at - window:
         return None  # A later sample saw lines that are gone now.
-    bad_share = symptom.baseline.value if symptom.probe.at_least is None else 1 - symptom.baseline.value
-    early_count = sum(at < written_at for at, _ in lines[healthy_index:])
-    if symptom.probe.among and early_count * bad_share < MIN_TELLING_LINES:
-        ended_at = max(ended_at, written_at)  # So few good lines in a row may be chance.
-    return SymptomEnd(ended_at, shows_symptom=True)
+    return SymptomEnd(ended_at)
 
 
 def _find_healthy_start(

@@ -16,7 +16,7 @@ from interlock.agent.changes.follow_up.follower import ApproverNotifier, ChangeF
 from interlock.agent.changes.follow_up.incident_link import (
     IncidentFix,
     list_incident_fixes,
-    record_change_outcome_on_incident,
+    record_incident_fix,
     schedule_incident_update,
 )
 from interlock.agent.changes.follow_up.jobs import FOLLOW_UP_JOB_KIND, start_change_follow_up
@@ -164,9 +164,7 @@ class FollowUpWorker:
         new_milestones = progress.milestones[len(previous_progress.milestones) :]
         change = replace(change, follow_up=progress.to_follow_up())
         incident_fixes: list[IncidentFix] = []
-        if progress.stage != previous_progress.stage and (
-            progress.stage == "held" or progress.has_bad_verdict
-        ):
+        if new_milestones and (progress.is_symptom_gone or progress.has_bad_verdict):
             requester = self._follower.resolve_requester_principal(change)
             incident_fixes = list_incident_fixes(self._runtime, self._incidents, change, requester)
         outdated_incident_id = self._find_outdated_incident(change, previous_progress, step)
@@ -181,7 +179,7 @@ class FollowUpWorker:
                 if step.needs_second_look and self._runtime.has_language_model:
                     jobs.schedule_job(connection, f"{SECOND_LOOK_JOB_KIND}:{change.id}", self._clock.now())
             for incident_fix in incident_fixes:
-                record_change_outcome_on_incident(connection, self._incidents, incident_fix, change)
+                record_incident_fix(connection, self._incidents, incident_fix)
             if outdated_incident_id:
                 schedule_incident_update(connection, self._incidents, outdated_incident_id)
             if step.pause is not None:

@@ -8,7 +8,6 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from datetime import datetime, timedelta
 
-from interlock.agent.changes.follow_up.other_changes import is_only_restart
 from interlock.agent.intake.watches import WATCH_TOOL_NAME
 from interlock.agent.watches.merges.commits import Merge, find_pull_request, read_changed_files, read_merge
 from interlock.agent.watches.merges.deployers import CLOCK_SKEW, Deployer, DeployerFinder, DeployState
@@ -16,6 +15,7 @@ from interlock.approvals.clusters.rollouts import (
     build_unreplaced_pod_warnings,
     check_rollout_status,
 )
+from interlock.approvals.gate.permits import RESTARTED_AT_ANNOTATION
 from interlock.core.clusters.objects import KubeObject, ObjectRef, build_ref
 from interlock.core.clusters.pod_template import get_pod_spec, list_pod_spec_references
 from interlock.tools.analysis.changes.commits import FileEdit, attach_pull_request
@@ -27,6 +27,7 @@ from interlock.tools.typed_tool import ToolData, TypedResult, TypedTool
 
 _WORKLOAD_KINDS = ("Deployment", "StatefulSet", "DaemonSet", "CronJob")
 _OTHER_CHANGE_LEAD = timedelta(minutes=10)
+_RELOADER_VARIABLE_PREFIX = "STAKATER_"
 _CONFIG_KINDS = ("ConfigMap", "Secret")
 _DEPLOYER_KINDS = ("Application", "ApplicationSet", "Kustomization")
 
@@ -157,7 +158,7 @@ def _iter_foreign_changes(
     """
     own_refs = {ref for deployer in deployers for ref in finder.select_changed_objects(deployer, merge.files)}
     for change in changes:
-        if change.at is None or is_only_restart(change):
+        if change.at is None or _is_only_restart(change):
             continue
         if change.at >= merge.merged_at - CLOCK_SKEW:
             has_own_value = any(any(map(file.contains_field_change, change.fields)) for file in merge.files)
@@ -166,10 +167,20 @@ def _iter_foreign_changes(
         yield change.subject, change.revision, change.at
 
 
+def _is_only_restart(change: Change) -> bool:
+    """Return whether a rollout changed nothing but a marker, whoever set it."""
+    return change.kind == "rollout" and all(
+        field.path.startswith("metadata.annotations")
+        or RESTARTED_AT_ANNOTATION in field.path
+        or field.name.startswith(_RELOADER_VARIABLE_PREFIX)
+        for field in change.fields
+    )
+
+
 def _is_first_since_merge(finder: DeployerFinder, change: Change) -> bool:
     if change.revision:
         rollouts = [
-            rollout for rollout in finder.list_all_rollouts(change.subject) if not is_only_restart(rollout)
+            rollout for rollout in finder.list_all_rollouts(change.subject) if not _is_only_restart(rollout)
         ]
         return not any(rollout.revision and rollout.revision < change.revision for rollout in rollouts)
     return not any(
