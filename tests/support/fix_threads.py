@@ -115,7 +115,7 @@ class Thread:
         }
         with store.open_transaction(change_id) as transaction:
             for event in events:
-                columns = {"outcome": outcome} if event in ("succeed", "fail") else {}
+                columns = {"outcome": outcome, "intent": {}} if event in ("succeed", "fail") else {}
                 transaction.apply_transition(event, actor="executor", **columns)
 
     def execute(self, request: Request, result: str = "succeed", conversation: str = "cv_1") -> str:

@@ -107,7 +107,7 @@ def store_recovery_report(runtime: ReportServices, requester: Principal, report:
     answer = build_plain_answer(brief, text)
     details = {
         "claims": [ClaimOut(text=comparison, evidence=evidence_ids, verified=True)],
-        "evidence": list(map(build_shown_evidence, evidence_ids, report.evidence)),
+        "evidence": list(map(build_shown_evidence, evidence_ids, report.evidence, strict=True)),
         "charts": [_build_recovery_chart(report, evidence_ids)],
         "limits": list(dict.fromkeys(limit for evidence in report.evidence for limit in evidence.limits)),
     }

@@ -1,1 +1,1 @@
-"""Whether the verdicts on fourteen fixes are true, on a real node with real Prometheus."""
+"""Whether each statement of the verdicts on ten fixes is true, on a real node with real Prometheus."""

@@ -1,66 +1,78 @@
-"""The fixes, and what is true of each. The cases are model-labelled."""
+"""Ten fixes. Four do nothing for their symptom, and two overlap. The cases are model-labelled."""
 
 from __future__ import annotations
 
 from dataclasses import dataclass, field
 from typing import Any, Literal
 
-Truth = Literal["helped", "was not the fix", "did not help"]
-_BACKLOG = "jobs_waiting{SELECTOR}"
-_FAILURE_RATE = "sum(rate(jobs_failed_total{SELECTOR}[1m])) * 60"
-_STICK = "exec WORKLOAD -- touch /tmp/stuck"
+Measure = Literal["backlog", "share", "alert"]
+STICK = "exec WORKLOAD -- touch /tmp/stuck"
+UNSTICK = "exec WORKLOAD -- rm /tmp/stuck"
 _BAD_RELEASE = "set env WORKLOAD MODE=bad"
+_GOOD_RELEASE = "set env WORKLOAD MODE=good"
+_NEW_MAP = "create configmap notes --from-literal=owner=ana"
+CHANGE_BY_COMMAND = {
+    _BAD_RELEASE: "the rollout of Deployment worker",
+    _GOOD_RELEASE: "the rollout of Deployment worker",
+    _NEW_MAP: "the creation of ConfigMap notes",
+}
+"""What a verdict must call each command that changes an object."""
 
 
 @dataclass(frozen=True)
 class Case:
     """One request. Cases with the same `place` share a namespace and a conversation.
 
-    `faults`, `while_open` and `after_recovery` are kubectl commands. Without a `query`, an alert is the symptom.
+    `fault`, `while_open` and `after_write` are kubectl commands. `stages` are the verdicts that the symptom must get.
+    `workload` has the symptom, and the fix changes `target`, or else that workload.
     """
 
     place: str
-    truth: Truth
+    stages: tuple[str, ...] = ("gone", "held")
+    measure: Measure = "backlog"
     workload: str = "worker"
-    faults: tuple[str, ...] = (_STICK,)
+    target: str = ""
+    fault: str = STICK
     action: str = "rollout-restart"
     args: dict[str, Any] = field(default_factory=dict)
-    query: str = _BACKLOG
-    approval_seconds: int = 40
+    has_ended_before: bool = False
+    has_waiting_request: bool = False
     while_open: str = ""
-    after_recovery: str = ""
-    healthy_seconds: int = 30
+    approval_seconds: int = 0
+    after_write: str = ""
+    after_write_seconds: int = 0
 
     @property
     def namespace(self) -> str:
         return f"verdict-{self.place}"
 
+    @property
+    def name(self) -> str:
+        return f"{self.place}/{self.workload}"
 
-CASES = (
-    Case("rollback", "helped", faults=(_BAD_RELEASE,), action="rollout-undo", args={"revision": 1}),
-    Case("quick", "helped", approval_seconds=0),
-    Case("quick-rate", "helped", approval_seconds=0, query=_FAILURE_RATE),
-    Case("quick-alert", "helped", approval_seconds=0, query=""),
-    Case("both", "helped", approval_seconds=0),
-    Case("both", "helped", approval_seconds=0, workload="mailer", query=_FAILURE_RATE),
-    Case("later-map", "helped", after_recovery="create configmap notes --from-literal=owner=ana"),
-    Case("later-scaling", "helped", query="", after_recovery="scale deployment/bystander --replicas=0"),
-    Case("manual", "was not the fix", while_open="exec WORKLOAD -- rm /tmp/stuck", approval_seconds=90),
+
+WORKING_CASES = (
     Case(
-        "manual-alert",
-        "was not the fix",
-        query="",
-        while_open="delete pod --selector=app=worker",
-        approval_seconds=90,
-    ),
-    Case("useless", "did not help", faults=(_BAD_RELEASE,), approval_seconds=0),
-    Case("relapse", "did not help", after_recovery=_STICK, healthy_seconds=180),
-    Case(
-        "crash",
-        "did not help",
-        faults=("set env WORKLOAD MODE=crash", _BAD_RELEASE),
+        "rollback",
+        measure="share",
+        fault=_BAD_RELEASE,
         action="rollout-undo",
-        args={"revision": 2},
+        args={"revision": 1},
+        while_open=_NEW_MAP,
+        approval_seconds=40,
     ),
-    Case("stopped", "did not help", action="scale", args={"replicas": 0}, approval_seconds=0),
+    Case("alert", measure="alert"),
+    Case("cycle", has_ended_before=True),
+    Case("relapse", ("gone", "not_helped"), after_write=STICK, after_write_seconds=240),
+    Case("overlap"),
+    Case("overlap", measure="share", workload="mailer"),
 )
+USELESS_CASES = (
+    Case("useless", ("not_helped",), measure="share", fault=_BAD_RELEASE),
+    Case("wrong-target", ("not_helped",), target="bystander", has_waiting_request=True),
+    Case("late", while_open=UNSTICK, approval_seconds=120),
+    Case(
+        "colleague", measure="share", fault=_BAD_RELEASE, after_write=_GOOD_RELEASE, after_write_seconds=120
+    ),
+)
+CASES = (*WORKING_CASES, *USELESS_CASES)

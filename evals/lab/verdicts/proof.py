@@ -6,6 +6,8 @@ import tempfile
 from collections.abc import Sequence
 from concurrent.futures import ThreadPoolExecutor, as_completed
 from contextlib import ExitStack
+from datetime import UTC, datetime
+from itertools import product
 from pathlib import Path
 from threading import Event
 from typing import Any
@@ -17,9 +19,10 @@ from evals.lab.cluster import Cluster
 from evals.lab.gitops import running_node
 from evals.lab.programs import interruptible
 from evals.lab.scenarios import LabError
-from evals.lab.verdicts.cases import CASES
+from evals.lab.verdicts.cases import CASES, USELESS_CASES, WORKING_CASES
 from evals.lab.verdicts.stage import deploy_workers
-from evals.lab.verdicts.trial import CANNOT_TELL, Result, Trial
+from evals.lab.verdicts.trial import Result, Trial
+from evals.lab.verdicts.truth import TrueChange, Truth
 from evals.result import current_result
 from interlock.agent.changes.follow_up.worker import FollowUpWorker
 from interlock.agent.runtime import open_runtime
@@ -39,25 +42,35 @@ from interlock.surfaces.cli.changes import resolve_current_user
     required=True,
     help="The folder in which the lab's node runs.",
 )
-def main(cache: Path) -> None:
-    """Run ten fixes that work and four that fail, all at once, and compare each verdict with the truth."""
+@click.option(
+    "--texts",
+    type=click.Path(dir_okay=False, path_type=Path),
+    default="verdicts.txt",
+    show_default=True,
+    help="The file that gets every verdict, and the check of each statement.",
+)
+def main(cache: Path, texts: Path) -> None:
+    """Run six fixes that work and four that do nothing, all at once, and check each statement of their verdicts."""
+    began_at = datetime.now(UTC)
     try:
         with interruptible(), tempfile.TemporaryDirectory(prefix="lab-verdicts-") as scratch:
             cluster = running_node(cache.resolve(), Path(scratch))
             with deploy_workers(cluster, cache.resolve()) as prometheus_url:
-                results = _run_trials(cluster, prometheus_url)
+                results = _run_trials(cluster, prometheus_url, began_at)
     except LabError as error:
         raise click.ClickException(str(error)) from None
-    current_result().cases = "10 working fixes and 4 that fail"
+    texts.write_text("\n".join(map(_format_result, results)), encoding="utf-8")
+    current_result().cases = f"{len(WORKING_CASES)} working fixes and {len(USELESS_CASES)} that do nothing"
     current_result().model = "none"
     figures = _compute_figures(results)
     report(figures)
     raise SystemExit(0 if all(figure.holds for figure in figures) else 1)
 
 
-def _run_trials(cluster: Cluster, prometheus_url: str) -> list[Result]:
+def _run_trials(cluster: Cluster, prometheus_url: str, began_at: datetime) -> list[Result]:
     settings = _build_settings(cluster, prometheus_url)
     stopping = Event()
+    changes_by_namespace = _map_setup_changes(began_at)
     with ExitStack() as stack:
         runtime = stack.enter_context(
             open_runtime(
@@ -93,11 +106,26 @@ def _run_trials(cluster: Cluster, prometheus_url: str) -> list[Result]:
                 approve_change=approve_change,
                 prometheus_url=prometheus_url,
                 stopping=stopping,
+                truth=Truth(case.measure, changes_by_namespace[case.namespace]),
             )
             for case in CASES
         ]
         futures = [pool.submit(trial.run_case) for trial in trials]
         return [future.result() for future in as_completed(futures)]
+
+
+def _map_setup_changes(began_at: datetime) -> dict[str, list[TrueChange]]:
+    """Return what the stage has just created in each namespace."""
+    changes_by_namespace: dict[str, list[TrueChange]] = {}
+    for case in CASES:
+        names = [
+            "ConfigMap kube-root-ca.crt",
+            *(f"Deployment {name}" for name in (case.workload, case.target) if name),
+        ]
+        changes = changes_by_namespace.setdefault(case.namespace, [])
+        for name, kind in product(names, ("creation", "rollout", "scaling")):
+            changes.append(TrueChange(f"the {kind} of {name}", began_at, datetime.now(UTC), is_optional=True))
+    return changes_by_namespace
 
 
 def _build_settings(cluster: Cluster, prometheus_url: str) -> Settings:
@@ -113,21 +141,28 @@ def _build_settings(cluster: Cluster, prometheus_url: str) -> Settings:
     return Settings(sections)
 
 
+def _format_result(result: Result) -> str:
+    case = result.case
+    lines = [f"# {case.name}: {case.action}, expected {', '.join(case.stages)}", *result.texts, ""]
+    for statement in result.statements:
+        truth = f" (truth: {statement.truth})" if statement.truth else ""
+        lines.append(f"{'true ' if statement.is_true else 'FALSE'} {statement.text}{truth}")
+    return "\n".join([*lines, ""])
+
+
 def _compute_figures(results: Sequence[Result]) -> list[Figure]:
-    true_count = sum(result.verdict == result.case.truth for result in results)
-    unknown_count = sum(result.verdict == CANNOT_TELL for result in results)
-    false_count = len(results) - true_count - unknown_count
-    wrong_warnings = sum(result.was_warned != bool(result.case.while_open) for result in results)
+    statements = [statement for result in results for statement in result.statements]
+    false_count = sum(not statement.is_true for statement in statements)
+    verdict_count = sum(result.stages == result.case.stages for result in results)
     return [
-        Figure("true verdicts", true_count, unit="", target=">= 13", peer="", holds=true_count >= 13),
-        Figure("false verdicts", false_count, unit="", target="0", peer="", holds=not false_count),
-        Figure(CANNOT_TELL, unknown_count, unit="", target="<= 1", peer="", holds=unknown_count <= 1),
+        Figure("checked statements", len(statements), unit="", target="> 0", peer="", holds=bool(statements)),
+        Figure("false statements", false_count, unit="", target="0", peer="", holds=not false_count),
         Figure(
-            "open requests wrong about the trouble's end",
-            wrong_warnings,
+            "symptoms with the right verdicts",
+            verdict_count,
             unit="",
-            target="0",
+            target=str(len(CASES)),
             peer="",
-            holds=not wrong_warnings,
+            holds=verdict_count == len(CASES),
         ),
     ]

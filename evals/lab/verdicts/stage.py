@@ -23,7 +23,7 @@ def deploy_workers(cluster: Cluster, cache: Path) -> Iterator[str]:
     run([KIT / "load.sh", archive], environment=environment)
     namespaces = sorted({case.namespace for case in CASES})
     workloads = [(case.namespace, case.workload) for case in CASES]
-    workloads += [(case.namespace, "bystander") for case in CASES if "bystander" in case.after_recovery]
+    workloads += [(case.namespace, case.target) for case in CASES if case.target]
     with ExitStack() as stack:
         for namespace in (_MONITORING, *namespaces):
             cluster.kubectl("create", "namespace", namespace)

@@ -1,21 +1,22 @@
-"""Takes one case from its fault to its last verdict. The worker's own file says whether it is healthy."""
+"""Takes one case from its fault to its last verdict. The worker's own log says whether it is healthy."""
 
 from __future__ import annotations
 
 import shlex
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from dataclasses import dataclass, replace
 from datetime import UTC, datetime
 from threading import Event
 
 from evals.lab.cluster import Cluster, report
 from evals.lab.scenarios import LabError
-from evals.lab.verdicts.cases import Case
+from evals.lab.verdicts.cases import CHANGE_BY_COMMAND, STICK, UNSTICK, Case
+from evals.lab.verdicts.statements import Statement, StatementChecker
+from evals.lab.verdicts.truth import BACKLOG_BOUND, TrueChange, Truth
 from evals.prove.alerting import asked
 from interlock.agent.changes.follow_up.jobs import start_change_follow_up
 from interlock.agent.changes.follow_up.measurement import measure_baseline
-from interlock.agent.changes.follow_up.present_state import load_present_state
 from interlock.agent.changes.follow_up.report import list_follow_up_turns
 from interlock.agent.incidents.client import IncidentClient
 from interlock.agent.intake.alerts.alert import Alert
@@ -25,8 +26,10 @@ from interlock.approvals.record.changes import Change
 from interlock.approvals.record.follow_ups import FollowUp, SymptomToEnd
 from interlock.approvals.record.symptoms import SymptomProbe
 
-CANNOT_TELL = "cannot tell"
-_BOUND = 50
+_BACKLOG = "jobs_waiting{SELECTOR}"
+_FAILED_SHARE = 'sum(rate(requests_total{SELECTOR,code="500"}[1m])) / sum(rate(requests_total{SELECTOR}[1m]))'
+_SHARE_BOUND = 0.05
+_RELIEF_SECONDS = 100
 _POLL_SECONDS = 5
 _PATIENCE_SECONDS = 1200
 _HEALTHY_SECONDS = 60
@@ -36,11 +39,12 @@ _READING_SECONDS = 35
 
 @dataclass(frozen=True)
 class Result:
-    """`was_warned` says whether the open request said that the trouble had ended."""
+    """`texts` are all that Interlock wrote about the change."""
 
     case: Case
-    verdict: str
-    was_warned: bool
+    stages: tuple[str, ...]
+    texts: Sequence[str]
+    statements: Sequence[Statement]
 
 
 @dataclass
@@ -54,61 +58,107 @@ class Trial:
     approve_change: Callable[[Change], object]
     prometheus_url: str
     stopping: Event
+    truth: Truth
     _alert: Alert | None = None
 
     def run_case(self) -> Result:
         """Raises LabError if the cluster does not behave as the case says."""
         case = self.case
         self._pause(_HEALTHY_SECONDS)
-        for command in case.faults:
-            self._run_kubectl(command)
-            self._pause(_POLL_SECONDS)
+        if case.has_ended_before:
+            self._run_command(STICK)
+            self._wait_until(self._is_alert_firing)
+            self._run_command(UNSTICK)
+            self._pause(_RELIEF_SECONDS)
+        self._run_command(case.fault)
         self._wait_until(self._is_alert_firing)
         change = self._request_fix()
         if case.while_open:
-            self._run_kubectl(case.while_open)
-            self._wait_until(lambda: not self._is_alert_firing())
+            self._run_command(case.while_open)
         self._pause(case.approval_seconds)
-        self._require_health(is_healthy=bool(case.while_open))
-        state = load_present_state(self.runtime, [self.runtime.principal], change)
-        self.approve_change(change)
-        report(f"{case.place}/{case.workload}: approved. {state.text if state else ''}")
-        if case.after_recovery:
-            self._wait_until(self._is_healthy)
-            self._pause(case.healthy_seconds)
-            self._run_kubectl(case.after_recovery)
+        own_change = self._make_change(change)
+        if case.after_write:
+            self._pause(case.after_write_seconds)
+            self._run_command(case.after_write)
         self._wait_until(lambda: self._read_follow_up(change).stage in ("held", "not_helped", "unknown"))
+        self._read_log()
         follow_up = self._read_follow_up(change)
-        briefs = [turn.answer.brief for turn in list_follow_up_turns(self.runtime, change.id)]
-        report(
-            "\n  ".join(
-                [f"{case.place}/{case.workload}", *follow_up.format_lines(change.requested_at), *briefs]
-            )
+        turns = list_follow_up_turns(self.runtime, change.id)
+        reports = [turn.answer.brief for turn in turns if turn.answer_json.get("charts")]
+        notes = [turn.answer.note.text for turn in turns if turn.answer.note]
+        report(f"{case.name}: {follow_up.verdict_label}")
+        return Result(
+            case,
+            stages=tuple(milestone.stage for milestone in follow_up.milestones[1:]),
+            texts=[*follow_up.format_lines(change.requested_at), *reports, *notes],
+            statements=list(
+                StatementChecker(self.truth, own_change).check_verdicts(follow_up.milestones, reports)
+            ),
         )
-        self._require_health(is_healthy=case.truth != "did not help")
-        return Result(case, _name_verdict(follow_up), was_warned=bool(state and state.has_ended))
 
     def _request_fix(self) -> Change:
         case = self.case
         principal = self.runtime.principal
         conversation = f"cv_{case.place}"
         symptom = None
-        if case.query:
-            query = case.query.replace(
-                "SELECTOR", f'namespace="{case.namespace}",deployment="{case.workload}"'
-            )
-            probe = SymptomProbe(title="late jobs", query=query, at_most=_BOUND)
-            call_tool = self.runtime.calls(principal, conversation).call_tool
-            symptom = SymptomToEnd(measured=measure_baseline(probe, "lab", call_tool))
-        else:
+        if case.measure == "alert":
             conversation = self._open_incident()
+        else:
+            call_tool = self.runtime.calls(principal, conversation).call_tool
+            symptom = SymptomToEnd(measured=measure_baseline(self._build_probe(), "lab", call_tool))
         self._pause(_READING_SECONDS)
-        target = {"cluster": "lab", "kind": "Deployment", "namespace": case.namespace, "name": case.workload}
+        workload = {
+            "cluster": "lab",
+            "kind": "Deployment",
+            "namespace": case.namespace,
+            "name": case.workload,
+        }
+        args = workload | {"name": case.target or case.workload} | case.args
         change = self.client.request_change(
-            principal, case.action, target | case.args, reason="jobs wait", conversation=conversation
+            principal, case.action, args, reason="jobs wait", conversation=conversation
         )
         start_change_follow_up(self.runtime.store, change.id, symptom)
+        if case.has_waiting_request:
+            self.client.request_change(
+                principal, case.action, workload, reason="jobs wait", conversation=conversation
+            )
         return change
+
+    def _build_probe(self) -> SymptomProbe:
+        selector = f'namespace="{self.case.namespace}",deployment="{self.case.workload}"'
+        if self.case.measure == "share":
+            query = _FAILED_SHARE.replace("SELECTOR", selector)
+            return SymptomProbe(title="share of failed requests", query=query, at_most=_SHARE_BOUND)
+        return SymptomProbe(
+            title="waiting jobs", query=_BACKLOG.replace("SELECTOR", selector), at_most=BACKLOG_BOUND
+        )
+
+    def _make_change(self, change: Change) -> TrueChange:
+        """Approve the change, and note when the cluster took its write."""
+        self._read_log()
+        read_generation = (
+            f"get deployment/{self.case.target or self.case.workload} -o=jsonpath={{.metadata.generation}}"
+        )
+        generation = self._run_kubectl(read_generation)
+        approved_at = datetime.now(UTC)
+        self.approve_change(change)
+        self._wait_until(lambda: self._run_kubectl(read_generation) != generation)
+        own_change = TrueChange(change.id, approved_at, datetime.now(UTC))
+        self.truth.changes.append(own_change)
+        return own_change
+
+    def _run_command(self, command: str) -> None:
+        self._read_log()
+        began_at = datetime.now(UTC)
+        self._run_kubectl(command)
+        if name := CHANGE_BY_COMMAND.get(command):
+            self.truth.changes.append(TrueChange(name, began_at, datetime.now(UTC)))
+
+    def _read_log(self) -> None:
+        """A log goes with its pod, so this comes before every change."""
+        self.truth.add_log(
+            self._run_kubectl(f"logs --selector=app={self.case.workload} --timestamps --tail=-1")
+        )
 
     @property
     def _alert_labels(self) -> dict[str, str]:
@@ -143,17 +193,6 @@ class Trial:
             raise LabError(f"{self.case.place}: the change is {change.state}: {change.note}")
         return change.follow_up or FollowUp()
 
-    def _is_healthy(self) -> bool:
-        try:
-            words = self._run_kubectl("exec WORKLOAD --pod-running-timeout=2s -- cat /tmp/metrics").split()
-        except LabError:
-            return False
-        return bool(words) and int(words[1]) <= _BOUND
-
-    def _require_health(self, *, is_healthy: bool) -> None:
-        if self._is_healthy() != is_healthy:
-            raise LabError(f"{self.case.place} is not valid: its worker's health should be {is_healthy}")
-
     def _run_kubectl(self, command: str) -> str:
         words = shlex.split(command.replace("WORKLOAD", f"deployment/{self.case.workload}"))
         return self.cluster.kubectl("-n", self.case.namespace, *words)
@@ -173,9 +212,3 @@ class Trial:
             self._alert = None
         if self.stopping.wait(seconds):
             raise LabError("the run was stopped")
-
-
-def _name_verdict(follow_up: FollowUp) -> str:
-    if follow_up.ran_after_recovery:
-        return "was not the fix"
-    return {"held": "helped", "not_helped": "did not help"}.get(follow_up.stage or "", CANNOT_TELL)

@@ -1,4 +1,4 @@
-# A worker starts with a backlog and works it off, unless MODE or the file /tmp/stuck stops it.
+# A worker answers five requests a second. While MODE or the file /tmp/stuck stops it, they fail and its backlog grows.
 apiVersion: apps/v1
 kind: Deployment
 metadata: {name: "@NAME@"}
@@ -17,16 +17,19 @@ spec:
             - sh
             - -c
             - |
-              [ $MODE = crash ] && exit 1
               httpd -p 8080 -h /tmp
-              waiting=200 failed=0
+              waiting=1 served=0 failed=0 last=$(date +%s)
               while :; do
+                now=$(date +%s)
+                requests=$((5 * (now - last))) last=$now
                 if [ $MODE = bad ] || [ -e /tmp/stuck ]; then
-                  waiting=$((waiting + 20)) failed=$((failed + 20))
+                  stuck=1 waiting=$((waiting + 60)) failed=$((failed + requests))
                 else
-                  waiting=$((waiting / 2 + 1))
+                  stuck=0 waiting=$((waiting / 4 + 1)) served=$((served + requests))
                 fi
-                printf 'jobs_waiting %d\njobs_failed_total %d\n' $waiting $failed > /tmp/metrics
-                echo "level=info msg=polled"
+                printf 'jobs_waiting %d\nrequests_total{code="200"} %d\nrequests_total{code="500"} %d\n' \
+                  $waiting $served $failed > /tmp/next
+                mv /tmp/next /tmp/metrics
+                echo "level=info waiting=$waiting stuck=$stuck"
                 sleep 4
               done
