@@ -381,7 +381,7 @@ class ApprovalsSettings(StrictModel):
         ge=1,
         le=86_400,
         description="The number of seconds for which a symptom may last after its fix. If it lasts longer, "
-        "Interlock reports that the fix did not help.",
+        "Interlock reports that it still shows.",
     )
     watch_seconds: int = Field(
         600,

@@ -1,1 +1,1 @@
-"""What the chat does around a change: offers it, advises its approvers, and measures whether it helped."""
+"""What the chat does around a change: offers it, advises its approvers, and measures its symptom."""

@@ -1,4 +1,4 @@
-"""Remarks that a draft or a reviewed change undoes the fix of an incident.
+"""Remarks that a draft or a reviewed change undoes what was changed during an incident.
 
 The remark is a call of its own, after the review. It goes only to readers who may see the incident and the fix,
 and never into a verdict, a proposal or a pull request.
@@ -36,7 +36,7 @@ from interlock.tools.iac.drafts.changed_code import ChangedCode
 from interlock.tools.registry import ToolRunner
 from interlock.tools.tool import Args, Context, Result, Tool
 
-_NOT_COMPARED_REMARK = "Not read: whether this undoes the fix of an incident."
+_NOT_COMPARED_REMARK = "Not read: whether this undoes a change from an incident."
 _MAX_FIELDS = 3
 _MAX_INCIDENTS = 5_000
 _log = logging.getLogger(__name__)
@@ -64,7 +64,7 @@ def find_undone_fixes(
 class _UndoneFixes(Tool[Args]):
     name = PAST_INCIDENTS_TOOL
     title = "Compare a change with earlier fixes"
-    description = "The fixes of incidents that a change sets back."
+    description = "The changes from incidents that a change sets back."
     systems = (INCIDENTS_SYSTEM,)
     spans_clusters = True
     args = Args
@@ -91,8 +91,8 @@ class _UndoneFixes(Tool[Args]):
             access.inherit_sources([*fix_rows, incident])
             name = f"incident {incident.cells['id']}" if incident.cells["id"] else "a fault"
             yield (
-                f"This undoes the fix of {name} ({incident.cells['title']}): {join_first_names(fields, _MAX_FIELDS)}, "
-                f"which failed on {incident.at.day} {incident.at:%B %Y}. The fix was {fix.id}."
+                f"This undoes a change from {name} ({incident.cells['title']}): {join_first_names(fields, _MAX_FIELDS)}, "
+                f"which failed on {incident.at.day} {incident.at:%B %Y}. That change was {fix.id}."
             )
 
     def _iter_undone_fixes(self) -> Iterator[tuple[Change, list[str]]]:
@@ -107,7 +107,7 @@ class _UndoneFixes(Tool[Args]):
                         yield fix, fields
 
     def _find_fixed_incident(self, access: RecordAccess, fix: Change) -> RecordRow | None:
-        """Return the fault in whose thread the fix was requested, or else an incident that credits it."""
+        """Return the fault in whose thread the fix was requested, or else an incident that names it."""
         incidents = IncidentStore(self._runtime.store, self._runtime.clock)
         other_conversations = [
             incident.thread_conversation

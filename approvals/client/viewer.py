@@ -219,7 +219,6 @@ class ChangeViewer(ChangeReader):
                 ),
                 "waiting": mask(follow_up.waiting),
                 "replaced_by": mask(follow_up.replaced_by),
-                "together_with": tuple(id for id in follow_up.together_with if mask(id) == id),
             }
             follow_up = follow_up.model_copy(update=masked_fields)
         earlier_request = change.earlier_request

@@ -175,8 +175,8 @@ class Change:
     def should_offer_undo(self) -> bool:
         """Whether to suggest undoing the change.
 
-        True if it changed something and can be undone, and it either failed or its follow-up found that it
-        did not help or could not tell. False while no symptom is found, because the undo could bring it back.
+        True if it changed something and can be undone, and it either failed or its follow-up found a
+        problem or could not measure the symptom. False while no symptom is found, because the undo could bring it back.
         """
         if self.is_undo_outdated:
             return False

@@ -72,7 +72,7 @@ PROOFS = (
     Entry(
         "proof",
         "lab-verdicts",
-        "In the lab, whether the verdicts on ten working fixes and four that fail are true",
+        "In the lab, whether each statement of the verdicts on ten fixes is true",
         "evals.lab.verdicts.proof",
         servers=True,
     ),

@@ -81,9 +81,7 @@ def create_incident_worker(
         made_changes = [
             change
             for change in changes
-            if change.outcome
-            and change.outcome.changed
-            and not has_run_before_recurrence(runtime, incident, change)
+            if change.outcome and change.outcome.changed and not has_run_before_recurrence(incident, change)
         ]
         return tuple(
             index

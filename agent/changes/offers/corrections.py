@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING
 from pydantic import JsonValue
 
 from interlock.agent.answers.offers import Offer
-from interlock.agent.changes.follow_up.thread_fix import RESTART_ACTIONS
+from interlock.agent.changes.follow_up.made_changes import RESTART_ACTIONS
 from interlock.agent.changes.follow_up.written_fields import WrittenField, list_written_fields
 from interlock.approvals.record.request_phrases import (
     PULL_REQUEST_DRAFT,

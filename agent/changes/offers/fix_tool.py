@@ -148,7 +148,7 @@ class OfferFix(TypedTool[FixArgs, FixReport]):
     title = "Check a fix"
     description = (
         "Checks and previews a fix, and measures the symptom. The last one that passes becomes a button "
-        "below your answer. After approval, Interlock measures again and reports whether it helped."
+        "below your answer. After approval, Interlock measures again and reports how the symptom stands."
     )
     systems = ("changes",)
     cost = "moderate"

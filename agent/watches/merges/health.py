@@ -42,7 +42,7 @@ class Remark:
     since: datetime | None = None
     symptom: str = ""
     other_cause: str = ""
-    """Why a harm may not be this merge's."""
+    """Why no revert is offered for a harm. It does not change the report's verdict."""
 
 
 def judge_subject(tool_runner: ToolRunner, subject: Subject, status: MergeStatus) -> list[Remark]:
@@ -67,33 +67,22 @@ def judge_subject(tool_runner: ToolRunner, subject: Subject, status: MergeStatus
     if not (remarks or ref.kind == "Service" or _has_earlier_log(comparison, subject)):
         text = f"{ref} has too few log lines from before. `history.enabled` or a log store keeps them."
         remarks.append(Remark("uncompared", ref, text))
-    for problem in problems:
-        remarks = [_check_cause(remark, problem, status) for remark in remarks]
-    other_cause = _describe_other_cause(subject, status, comparison)
-    return [
-        replace(_check_onset(remark, subject, status, remarks), other_cause=other_cause) for remark in remarks
-    ]
+    other_cause = _describe_other_cause(subject, status, comparison, problems)
+    return [replace(_check_onset(remark, subject, remarks), other_cause=other_cause) for remark in remarks]
 
 
-def _check_cause(remark: Remark, problem: Problem, status: MergeStatus) -> Remark:
-    """Turn a harm into a doubt if the diagnosis traces it to a change that is not the merge's."""
-    cause = problem.cause
-    change = cause.change if cause and cause.certainty != "coincident" else None
-    if remark.kind != "harm" or remark.symptom not in ("", problem.symptom.value):
-        return remark
-    if not (cause and change and change.at) or not status.is_foreign_change(change):
-        return remark
-    if remark.since and remark.since < change.at - CLOCK_SKEW:
-        return remark
-    reason = (
-        f"The diagnosis names another change: the {change.kind} of {change.subject} at {change.at:%H:%M} UTC."
-    )
-    return replace(remark, kind="doubt", text=f"{remark.text} {reason} {cause.summary}".strip())
-
-
-def _describe_other_cause(subject: Subject, status: MergeStatus, comparison: ComparisonReport) -> str:
+def _describe_other_cause(
+    subject: Subject, status: MergeStatus, comparison: ComparisonReport, problems: Sequence[Problem]
+) -> str:
     if not subject.is_traced:
         return f"only its timing ties {subject.ref} to this merge"
+    for problem in problems:
+        change = problem.cause.change if problem.cause and problem.cause.certainty != "coincident" else None
+        if change and change.at and status.is_foreign_change(change):
+            return f"the diagnosis names the {change.kind} of {change.subject} at {change.at:%H:%M} UTC"
+    for neighbour in status.neighbours:
+        if neighbour.is_later and neighbour.at and subject.ref in neighbour.refs:
+            return f"{neighbour.title} has changed {subject.ref} since"
     for difference in comparison.differences:
         if difference.is_current_harm and difference.workload in status.other_changed_refs:
             return f"something else changed {difference.workload}, which got worse too"
@@ -185,8 +174,8 @@ def _iter_behaviour_remarks(comparison: ComparisonReport, subject: Subject) -> I
             yield Remark("doubt", subject.ref, f"{text} That is over.")
 
 
-def _check_onset(remark: Remark, subject: Subject, status: MergeStatus, remarks: Sequence[Remark]) -> Remark:
-    """Turn a harm into a doubt, unless it began after this merge and before the next."""
+def _check_onset(remark: Remark, subject: Subject, remarks: Sequence[Remark]) -> Remark:
+    """Turn a harm into a doubt, unless it began after this merge."""
     if remark.kind != "harm":
         return remark
     same_symptoms = [other for other in remarks if remark.symptom and other.symptom == remark.symptom]
@@ -199,12 +188,6 @@ def _check_onset(remark: Remark, subject: Subject, status: MergeStatus, remarks:
         reason = "That began before the merge was deployed."
     elif since > subject.changed_at + _MAX_ONSET_DELAY:
         reason = "That began more than an hour after the deployment."
-    elif any(
-        neighbour.is_later and subject.ref in neighbour.refs and subject.changed_at < neighbour.at <= since
-        for neighbour in status.neighbours
-        if neighbour.at
-    ):
-        reason = "That began after a later merge."
     else:
         return remark
     return replace(remark, kind="doubt", text=f"{remark.text} {reason}")

@@ -1,8 +1,8 @@
 """Checks a followed merge once, and decides whether to wait or to report. Good news needs every read.
 
-It reports harm early, when two checks about a minute apart find it. It cannot confirm a merge if a sync
-failed, the diagnosis names another change, or a later merge changed the workload again. It waits a day for
-Argo CD and Flux.
+It reports harm early, when two checks about a minute apart find it. A report lists the other changes of that time,
+and blames none. It cannot confirm a merge if a sync failed, or a later merge changed the workload again. It waits a day
+for Argo CD and Flux.
 """
 
 from __future__ import annotations
@@ -10,6 +10,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from datetime import datetime, timedelta
+from operator import itemgetter
 from typing import Literal
 
 from interlock.agent.intake.watches import CONDITION_TIMEOUT, FollowedMerge, Watch
@@ -28,6 +29,7 @@ _FAILURE_TIMEOUT = timedelta(minutes=15)
 _MIN_HARM_DURATION = timedelta(seconds=55)
 _MAX_SUBJECTS = 12
 _MAX_LINES = 8
+_MAX_CHANGES = 20
 Verdict = Literal["worse", "unchanged", "healthy", "unproven", "not_deployed"]
 _HEADLINES: dict[Verdict, str] = {
     "worse": "Something got worse after {}.",
@@ -47,13 +49,14 @@ class MergeCheck:
     details: Sequence[str] = ()
     harms: Sequence[Remark] = ()
     revisions: str = ""
+    other_changes: str = ""
 
     def list_report_lines(self) -> list[str]:
         assert self.verdict
         details = list(dict.fromkeys(self.details))
         if len(details) > _MAX_LINES:
             details[_MAX_LINES:] = [f"{len(details) - _MAX_LINES} more remarks are left out."]
-        return [_HEADLINES[self.verdict].format(self.merge), *details]
+        return [_HEADLINES[self.verdict].format(self.merge), *details, *filter(None, [self.other_changes])]
 
 
 def check_merge(
@@ -95,16 +98,17 @@ def check_merge(
     harms += [Remark("harm", ref, f"The upgrade of {ref} has failed.") for ref in status.failed_releases]
     merge = _record_stages(merge, status, now, is_harmed=bool(harms))
     deployment_lines = list(_iter_deployment_lines(status, watch.cluster))
+    other_changes = _describe_other_changes(status, evidence.gaps)
     if harms and now - (merge.harmed_at or now) >= _MIN_HARM_DURATION:
-        details = [*deployment_lines, *_iter_other_causes(status, harms), *(harm.text for harm in harms)]
-        return MergeCheck(merge, "worse", details, harms, status.revisions)
+        details = [*deployment_lines, *(harm.text for harm in harms)]
+        return MergeCheck(merge, "worse", details, harms, status.revisions, other_changes)
     unread = list(_iter_missing_reads(evidence.gaps, gap_log.list_gaps()))
     if unread or not all(subject.is_rolled_out for subject in status.subjects):
         period *= 2
     if harms or not _has_waited_enough(merge, status, period, now):
         return MergeCheck(merge)
     verdict, details = _conclude_without_harm(merge, status, remarks, unread, now)
-    return MergeCheck(merge, verdict, [*deployment_lines, *details])
+    return MergeCheck(merge, verdict, [*deployment_lines, *details], other_changes=other_changes)
 
 
 def _mark_earlier_harm(subject: Subject, open_harms: Sequence[tuple[ObjectRef, datetime]]) -> Subject:
@@ -171,12 +175,18 @@ def _iter_deployment_lines(status: MergeStatus, cluster: str) -> Iterator[str]:
         yield f"Not followed into another cluster: {format_name_list(names)}."
 
 
-def _iter_other_causes(status: MergeStatus, harms: Sequence[Remark]) -> Iterator[str]:
-    harmed_refs = {harm.ref for harm in harms}
-    if titles := [
-        neighbour.title for neighbour in status.neighbours if harmed_refs.intersection(neighbour.refs)
-    ]:
-        yield f"Check {format_name_list(titles)} too, which changed the same workloads around that time."
+def _describe_other_changes(status: MergeStatus, gaps: Sequence[Gap]) -> str:
+    """Name the commits for the same workloads, and all other changes in their namespaces."""
+    names = [neighbour.title for neighbour in status.neighbours]
+    names += [f"{ref} at {at:%H:%M} UTC" for ref, _, at in sorted(status.foreign_changes, key=itemgetter(2))]
+    sentences = []
+    if names:
+        sentences.append(
+            f"Also changed around that time: {format_name_list([*dict.fromkeys(names)], _MAX_CHANGES)}."
+        )
+    if isinstance(conclude_good_news("none found", gaps), Unproven):
+        sentences.append("I could not read every other change.")
+    return " ".join(sentences)
 
 
 def _iter_missing_reads(deployment_gaps: Sequence[Gap], health_gaps: Sequence[Gap]) -> Iterator[str]:

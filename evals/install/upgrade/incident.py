@@ -19,7 +19,7 @@ from evals.lab.scenarios import LabError
 from tests.fakes.openai_server import Json
 from tests.fakes.slack_rules import shown
 
-_VERDICT_PATTERN = "Fixed:|This did not help:|The symptom is back:|Not known whether this helped:"
+_VERDICT_PATTERN = "The symptom (?:stayed gone|still shows|came back|could not be measured):"
 _SEARCH_QUESTION = f"<@U0BOT> search the last day for {OLD_REQUEST_ID}"
 _SEARCH_ANSWER_PATTERN = r"(?s)The search .*"
 

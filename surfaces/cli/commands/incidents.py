@@ -72,7 +72,7 @@ def show(id: str, source: RuntimeOptions, as_json: bool) -> None:
 @click.argument("text")
 @add_source_and_demo_options
 def fixed(id: str, text: str, source: RuntimeOptions) -> None:
-    """Record what fixed an incident. The note is shown when a similar incident occurs."""
+    """Record what was changed before an incident ended. The note is shown when a similar incident occurs."""
     from interlock.agent.incidents.client import IncidentClient
 
     with source.open_runtime() as runtime:

@@ -203,7 +203,7 @@ def render_status_line(answer: Answer, *, is_fixed: bool = False) -> Html:
             state_badge = render_tag("b", _STATE_LABELS[verdict.state], class_=verdict.state)
             labels.append(f"{verdict.confidence} confidence")
     if is_fixed:
-        state_badge = render_tag("b", "Fixed since this answer", class_="recovered")
+        state_badge = render_tag("b", "Symptom gone since this answer", class_="recovered")
     if not answer.is_built_in:
         labels.append(f"by {answer.mode}")
     label_spans = [

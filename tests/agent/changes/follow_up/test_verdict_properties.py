@@ -125,7 +125,7 @@ def test_changes_that_cannot_be_read_are_not_reported_as_none(open_thread):
 def test_a_symptom_that_outlasts_the_deadline_is_reported_while_another_request_waits(open_thread):
     thread = open_course(open_thread, ({}, {-900: 670, 920: 1}))
     edit_id = thread.request(EDIT_SETTINGS)
-    restart = judge_restart(thread, (5, 300, 610))
+    restart = judge_restart(thread, (5, 300, 670))
     assert restart.follow_up.stage == "not_helped"
     assert get_last_text(restart).startswith("The symptom still shows")
 
