@@ -28,10 +28,10 @@ _MARKUP_PATTERN = re.compile(r"([\\`*\[\]|~]|(?<![A-Za-z0-9])_|_(?![A-Za-z0-9]))
 _CHANGE_ID_SUFFIX_PATTERN = re.compile(r" \(chg-[0-9a-f]+\)")
 _EMPTY_SECTION_TEXT = "Nothing was recorded."
 _REPLAY_TIMELINE_TITLE = "While the recording was played (UTC)"
-_RULED_OUT_INTRO = "The automatic diagnosis ruled these out at triage, and its fix alone ended the symptom."
+_RULED_OUT_INTRO = "The automatic diagnosis ruled these out at triage, and only its own offer was changed before the symptom ended."
 _NOTHING_RULED_OUT_TEXT = (
     "Nothing is listed. What the automatic checks ruled out counts only if they also found the cause, "
-    "its fix alone ended the symptom, and no later answer differs."
+    "only their offer was changed before the symptom ended, and no later answer differs."
 )
 
 
@@ -117,7 +117,7 @@ def describe_incident_outcome(incident: Incident, changes: Sequence[Change] = ()
         yield (
             f"{capitalize_sentence(_describe_incident_fix(incident, changes))}."
             if incident.fix
-            else "No fix is recorded."
+            else "No change before that end is recorded."
         )
     if not incident.brief:
         yield incident.problem or "It was not triaged."

@@ -230,7 +230,7 @@ def _format_occurrence(occurrence: Occurrence) -> list[str]:
     lines = [
         f"Earlier: {occurrence.incident} {occurrence.title}, {format_time(occurrence.at)}{end}",
         f"Cause found then: {occurrence.cause or 'none is recorded'}",
-        f"About its end: {occurrence.fix or 'none is recorded'}",
+        f"Then: {occurrence.fix or 'no change before its end is recorded'}",
         *(f"Change then: {change}" for change in occurrence.changes),
         *(f"Correction: {correction}" for correction in occurrence.corrections),
     ]

@@ -240,7 +240,7 @@ class _SubjectIncidents(_SubjectRecords):
         ]
         if cells["id"] and (names := _list_generated_names(self._load_incident(row))):
             lines.append(f"  alerts name: {format_name_list(names)}")
-        for label, column in (("fix", "fix"), ("change", "changes"), ("correction", "corrections")):
+        for label, column in (("then", "fix"), ("change", "changes"), ("correction", "corrections")):
             lines += [f"  {label}: {line}" for line in str(cells[column]).splitlines()]
         return lines
 

@@ -106,7 +106,7 @@ class FollowUp(StrictModel):
         """How the symptom stands, in a few words that give the change no credit or blame. '' before a verdict."""
         if self.stage in ("gone", "held"):
             return "The symptom is gone" if self.stage == "gone" else "The symptom stayed gone"
-        if not self.has_bad_verdict:
+        if not self.has_bad_verdict or self.request_outcome not in ("", "succeeded"):
             return ""
         if self.has_failing_workload:
             return "A workload newly fails"
@@ -114,6 +114,8 @@ class FollowUp(StrictModel):
             return "The symptom ended later" if self.stage == "not_helped" else "The symptom is gone"
         if self.stage == "unknown":
             return "The symptom could not be measured"
+        if self.is_last_check_clean:  # An alert still fires, or no second check confirms the end.
+            return "The trouble is not over yet"
         return "The symptom came back" if self.gone_at else "The symptom still shows"
 
     @property

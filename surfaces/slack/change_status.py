@@ -7,7 +7,7 @@ from collections.abc import Sequence
 from interlock.agent.changes.follow_up.job_end import list_final_jobs
 from interlock.approvals.clusters.job_endings import EndedJob, select_worst_ending
 from interlock.approvals.record.changes import Change
-from interlock.approvals.record.follow_ups import VERB_BY_REQUEST_OUTCOME, FollowUp
+from interlock.approvals.record.follow_ups import VERB_BY_REQUEST_OUTCOME
 from interlock.approvals.record.view import format_approval_count, get_state_phrase
 from interlock.core.formats.json_view import view_json
 from interlock.core.text.wording import format_time_of_day, shorten_with_ellipsis
@@ -57,9 +57,14 @@ def describe_setback(change: Change, *, hidden: bool) -> str:
         setback = "was stopped, and did not finish"
     if describe_request_outcome(change, hidden=hidden):
         setback = ""
-    if not setback and change.follow_up:
-        setback = _describe_bad_verdict(change.follow_up)
-    return f"The change {change.id} {setback}.{_point_to_details(hidden=hidden)}" if setback else ""
+    if setback:
+        return f"The change {change.id} {setback}.{_point_to_details(hidden=hidden)}"
+    follow_up = change.follow_up
+    has_ended = follow_up and follow_up.is_symptom_gone and follow_up.is_last_check_clean
+    # A reply about the outcome tells of work that failed, and then there is no label.
+    if follow_up and follow_up.has_bad_verdict and follow_up.verdict_label and not has_ended:
+        return f"{follow_up.verdict_label} after the change {change.id}.{_point_to_details(hidden=hidden)}"
+    return ""
 
 
 def describe_request_outcome(change: Change, *, hidden: bool) -> str:
@@ -99,18 +104,6 @@ def _describe_ended_jobs(change: Change, jobs: Sequence[EndedJob]) -> str:
 
 def _point_to_details(*, hidden: bool) -> str:
     return " Its page says more." if hidden else ""
-
-
-def _describe_bad_verdict(follow_up: FollowUp) -> str:
-    if follow_up.request_outcome not in ("", "succeeded"):  # The reply about the outcome tells it.
-        return ""
-    if follow_up.stage == "not_helped":
-        return "helped, but the symptom is back" if follow_up.gone_at else "did not help"
-    if follow_up.stage == "unknown" and follow_up.has_failing_workload:
-        return "was followed by the failure of a workload that it touched"
-    if follow_up.stage == "unknown" and not follow_up.is_symptom_gone and not follow_up.replaced_by:
-        return "is not known to have helped"
-    return ""
 
 
 def _format_approved_status(change: Change, note: str) -> str:

@@ -95,10 +95,6 @@ _HEADLINE_BY_STAGE: Mapping[Stage | None, str] = {
     "closed": "Closed without a merge",
     "applied": "Made",
     "synced": "Synced",
-    "gone": "The symptom is gone",
-    "held": "Fixed",
-    "not_helped": "This did not help",
-    "unknown": "Not known whether this helped",
 }
 _HEADLINE_BY_REQUEST_OUTCOME: Mapping[RequestOutcome, str] = {
     "awaited": "Waits for the outcome",
@@ -202,9 +198,7 @@ class SlackChangeNotifier:
         if readers and is_visible:
             change = self._client.select_shared_view(change, readers)
         turns = [] if has_joined else self._list_visible_turns(change, readers)
-        good_news_keys = {
-            build_turn_key(change.id, occasion) for occasion in _list_good_news_occasions(change)
-        }
+        good_news_keys = {build_turn_key(change.id, occasion) for occasion in _GOOD_NEWS_OCCASIONS}
         advice = load_advice(self._runtime, readers or (), change) if is_visible else None
         content = build_change_message(
             change,
@@ -312,17 +306,6 @@ class SlackChangeNotifier:
         self._post_reply(thread, ANSWERED_PRIVATELY_MESSAGE.format(name="the requester"), key)
 
 
-def _list_good_news_occasions(change: Change) -> tuple[str, ...]:
-    """Add the verdict `unknown` if it came with the end of the symptom, because then nobody has to act."""
-    follow_up = change.follow_up
-    if follow_up is None or not follow_up.is_symptom_gone:
-        return _GOOD_NEWS_OCCASIONS
-    stages = [milestone.stage for milestone in follow_up.milestones]
-    if follow_up.stage == "unknown" and stages.count("unknown") == 1:
-        return (*_GOOD_NEWS_OCCASIONS, "unknown")
-    return _GOOD_NEWS_OCCASIONS
-
-
 def _build_message_key(change_id: str) -> str:
     return f"{CARD_KEY_PREFIX}{change_id}"
 
@@ -407,7 +390,7 @@ def _list_later_lines(change: Change, view: ChangeView) -> list[str]:
 def _build_hidden_message(change: Change, link: str) -> Mapping[str, JsonValue]:
     lines = [f"{change.id} {build_change_view(change).phrase}.", HIDDEN_DETAILS_NOTICE]
     if change.follow_up and change.follow_up.stage in ("gone", "held"):  # a reply tells of any other verdict
-        lines[0] += f" {_HEADLINE_BY_STAGE[change.follow_up.stage]}."
+        lines[0] += f" {change.follow_up.verdict_label}."
     if change.is_held:
         lines.append(HOLD_LINE)
     if not link:
@@ -464,20 +447,15 @@ def _format_follow_up_lines(change: Change, follow_up: FollowUp, names: DisplayN
 
     The follow-up verdict comes first, because SUCCEEDED means only that the write was made.
     """
-    headline = _HEADLINE_BY_STAGE[follow_up.stage]
-    if follow_up.stage == "not_helped" and follow_up.gone_at:
-        headline = "The symptom is back"
+    headline = follow_up.verdict_label or _HEADLINE_BY_STAGE.get(follow_up.stage, "")
+    if follow_up.stage == "applied" and change.state == "FAILED":
+        headline = "Failed"
     if follow_up.request_outcome and (
         follow_up.request_outcome != "succeeded" or follow_up.stage == "applied"
     ):
         headline = _HEADLINE_BY_REQUEST_OUTCOME[follow_up.request_outcome]
-    if follow_up.ran_after_recovery:
-        headline = "Not the fix, because the trouble had ended"
-    if follow_up.stage == "unknown" and follow_up.has_failing_workload:
-        headline = "A workload fails since this change"
-    if follow_up.together_with:
-        headline += f", together with {', '.join(follow_up.together_with)}"
-    if follow_up.stage in ("gone", "held") and follow_up.milestones[0].stage == "applied":
+    is_plainly_made = change.state == "SUCCEEDED" and follow_up.milestones[0].stage == "applied"
+    if follow_up.stage in ("gone", "held") and is_plainly_made:
         # The verdict implies that the change was made. The page has every milestone.
         follow_up = follow_up.model_copy(update={"milestones": follow_up.milestones[1:]})
     approvals = (

@@ -28,7 +28,7 @@ from tests.fakes.changing import ANA, bundle, sections
 from tests.fakes.http_service import served
 from tests.fakes.small_cluster import SmallCluster, pod_name
 from tests.support.demo_runtime import opened
-from tests.support.follow_ups import FollowUpClock
+from tests.support.follow_ups import FollowUpClock, build_intent
 from tests.support.measured_fixes import SYMPTOM, Shop
 from tests.tools.analysis.diagnose.dump import NOW
 
@@ -115,7 +115,9 @@ class Thread:
         }
         with store.open_transaction(change_id) as transaction:
             for event in events:
-                columns = {"outcome": outcome, "intent": {}} if event in ("succeed", "fail") else {}
+                columns = (
+                    {"outcome": outcome, "intent": build_intent()} if event in ("succeed", "fail") else {}
+                )
                 transaction.apply_transition(event, actor="executor", **columns)
 
     def execute(self, request: Request, result: str = "succeed", conversation: str = "cv_1") -> str:

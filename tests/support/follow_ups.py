@@ -8,10 +8,12 @@ from typing import Any
 
 from interlock.agent.changes.follow_up.worker import FollowUpWorker
 from interlock.agent.runtime import Runtime
-from interlock.approvals.gate.store import ChangeStore
+from interlock.approvals.contract.model import Target, UndoRequest, WriteIntent
+from interlock.approvals.gate.store import ChangeStore, serialize_write_intent
 from interlock.approvals.record.changes import Change
 from interlock.approvals.record.follow_ups import SymptomToEnd
 from interlock.core.clock import FixedClock, SystemClock
+from interlock.core.formats.canonical_json import Digest
 from tests.fakes.changing import BO
 
 PULL = {
@@ -55,6 +57,14 @@ class FollowUpClock:
         self.calls.append("announce")
 
 
+def build_intent() -> Any:
+    """A change without a stored intent counts as never written."""
+    target = Target("toy", "deployments.apps", "", "")
+    return serialize_write_intent(
+        WriteIntent(target, Digest("0"), "patch", "1", {}, UndoRequest("scale", {}))
+    )
+
+
 def record_execution(runtime: Runtime, id: str, clock: FixedClock | None = None, **outcome: Any) -> None:
     with ChangeStore(runtime.store, runtime.audit, clock or SystemClock()).open_transaction(
         id
@@ -65,6 +75,7 @@ def record_execution(runtime: Runtime, id: str, clock: FixedClock | None = None,
             "succeed",
             actor="executor",
             outcome={"changed": True, "verified": True, "evidence": "", **outcome},
+            intent=build_intent(),
         )
 
 

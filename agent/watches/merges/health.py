@@ -67,22 +67,35 @@ def judge_subject(tool_runner: ToolRunner, subject: Subject, status: MergeStatus
     if not (remarks or ref.kind == "Service" or _has_earlier_log(comparison, subject)):
         text = f"{ref} has too few log lines from before. `history.enabled` or a log store keeps them."
         remarks.append(Remark("uncompared", ref, text))
-    other_cause = _describe_other_cause(subject, status, comparison, problems)
-    return [replace(_check_onset(remark, subject, remarks), other_cause=other_cause) for remark in remarks]
+    other_cause = _describe_other_cause(subject, status, comparison)
+    remarks = [_check_onset(remark, subject, remarks) for remark in remarks]
+    return [
+        replace(remark, other_cause=other_cause or _describe_nearer_change(remark, subject, status, problems))
+        for remark in remarks
+    ]
 
 
-def _describe_other_cause(
-    subject: Subject, status: MergeStatus, comparison: ComparisonReport, problems: Sequence[Problem]
+def _describe_nearer_change(
+    remark: Remark, subject: Subject, status: MergeStatus, problems: Sequence[Problem]
 ) -> str:
-    if not subject.is_traced:
-        return f"only its timing ties {subject.ref} to this merge"
+    """Name another change that came before the harm: one that the diagnosis names, or a later merge."""
     for problem in problems:
         change = problem.cause.change if problem.cause and problem.cause.certainty != "coincident" else None
-        if change and change.at and status.is_foreign_change(change):
+        if not (change and change.at and status.is_foreign_change(change)):
+            continue
+        began_earlier = remark.since and remark.since < change.at - CLOCK_SKEW
+        if remark.symptom in ("", problem.symptom.value) and not began_earlier:
             return f"the diagnosis names the {change.kind} of {change.subject} at {change.at:%H:%M} UTC"
     for neighbour in status.neighbours:
-        if neighbour.is_later and neighbour.at and subject.ref in neighbour.refs:
-            return f"{neighbour.title} has changed {subject.ref} since"
+        is_between = neighbour.at and remark.since and subject.changed_at < neighbour.at <= remark.since
+        if is_between and neighbour.is_later and subject.ref in neighbour.refs:
+            return f"{neighbour.title} was deployed before it began"
+    return ""
+
+
+def _describe_other_cause(subject: Subject, status: MergeStatus, comparison: ComparisonReport) -> str:
+    if not subject.is_traced:
+        return f"only its timing ties {subject.ref} to this merge"
     for difference in comparison.differences:
         if difference.is_current_harm and difference.workload in status.other_changed_refs:
             return f"something else changed {difference.workload}, which got worse too"
@@ -189,5 +202,5 @@ def _check_onset(remark: Remark, subject: Subject, remarks: Sequence[Remark]) ->
     elif since > subject.changed_at + _MAX_ONSET_DELAY:
         reason = "That began more than an hour after the deployment."
     else:
-        return remark
+        return replace(remark, since=since)
     return replace(remark, kind="doubt", text=f"{remark.text} {reason}")

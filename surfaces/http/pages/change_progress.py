@@ -11,7 +11,7 @@ from interlock.surfaces.http.pages.times import format_utc_time
 
 _STEPS = ("Request", "Preview", "Approval", "Change")
 _STEP_BY_OPEN_STATE = {"REQUESTED": 1, "PROPOSED": 2, "APPROVED": 3, "CLAIMED": 3}
-_LABEL_BY_BAD_STAGE = {"not_helped": "Did not help", "unknown": "Effect unknown", "closed": "Closed"}
+_LABEL_BY_BAD_STAGE = {"not_helped": "Its work failed", "unknown": "Outcome unknown", "closed": "Closed"}
 _TONE_BY_STATUS = {"applied": "good", "kept": "good", "failed": "bad", "denied": "bad", "refused": "bad"}
 
 
@@ -56,8 +56,8 @@ def render_change_progress(change: Change) -> Html:
         steps.append(("Undo", "stopped"))
     elif has_ended_symptom(change):
         steps.append(("Symptom gone", "done"))
-    elif follow_up and follow_up.ran_after_recovery:
-        steps.append(("Not the fix", "stopped"))
+    elif follow_up and follow_up.verdict_label:
+        steps.append((follow_up.verdict_label, "stopped"))
     elif follow_up and follow_up.stage in _LABEL_BY_BAD_STAGE:
         steps.append((_LABEL_BY_BAD_STAGE[follow_up.stage], "stopped"))
     elif follow_up and follow_up.waiting:

@@ -76,15 +76,16 @@ def test_a_failing_source_gives_no_good_news(world, runtime, path):
         ({"fault": "errors", "onset": 60}, "unproven", "no rise since the merge"),
         ({"fault": "errors", "onset": 9}, "unproven", "began before the merge"),
         ({"later_sync": 4.4}, "unproven", "on top of it, for the same workloads: pull request 8"),
-        ({"fault": "errors", "later_sync": 4.4}, "unproven", "began after a later merge"),
-        ({"fault": "errors", "later_sync": 1}, "worse", "Check pull request 8 too"),
+        ({"fault": "errors", "later_sync": 4.4}, "worse", "Also changed around that time: pull request 8"),
+        ({"fault": "errors", "later_sync": 1}, "worse", "Also changed around that time: pull request 8"),
     ],
 )
 def test_only_harm_that_began_with_the_merge_counts(world, runtime, situation, verdict, text):
     world.arrange(**situation)
     check = follow_merge(runtime)
     assert check.verdict == verdict, check
-    assert text in str(check.details)
+    assert text in str(check.list_report_lines())
+    assert all(bool(harm.other_cause) is (situation.get("later_sync") == 4.4) for harm in check.harms)
 
 
 @pytest.mark.parametrize(("fault", "minutes"), [("", 9), ("crash", 0.5)])
@@ -137,7 +138,7 @@ def test_a_workload_that_was_unavailable_before_blames_no_merge(world, runtime):
 
 
 @pytest.mark.parametrize("deployer", ["argo", "helm"])
-def test_a_later_edit_that_the_diagnosis_names_takes_the_blame(world, runtime, deployer):
+def test_a_later_edit_that_the_diagnosis_names_is_listed_and_prevents_the_revert(world, runtime, deployer):
     world.arrange(deployer, fault="crash", onset=1.5)
     [deployment] = read_objects(world, "deployments")
     [pod] = read_objects(world, "pods")
@@ -158,8 +159,9 @@ def test_a_later_edit_that_the_diagnosis_names_takes_the_blame(world, runtime, d
         startedAt=shift_times_to_now(ago(1.1)), finishedAt=shift_times_to_now(ago(1))
     )
     check = follow_merge(runtime)
-    assert (check.verdict, check.harms) == ("unproven", ()), check.details
-    assert "names another change" in str(check.details) and "16Mi" in str(check.details)
+    assert check.verdict == "worse", check.details
+    assert check.other_changes.startswith("Also changed around that time: Deployment shop/api at ")
+    assert all("the diagnosis names the rollout" in harm.other_cause for harm in check.harms)
 
 
 def test_timing_alone_blames_no_merge(world, runtime):
