@@ -120,6 +120,8 @@ def _map_setup_changes(began_at: datetime) -> dict[str, list[TrueChange]]:
     for case in CASES:
         names = [
             "ConfigMap kube-root-ca.crt",
+            "RoleBinding prometheus",
+            "ServiceAccount default",
             *(f"Deployment {name}" for name in (case.workload, case.target) if name),
         ]
         changes = changes_by_namespace.setdefault(case.namespace, [])

@@ -6,7 +6,7 @@ import shlex
 import time
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, replace
-from datetime import UTC, datetime
+from datetime import UTC, datetime, timedelta
 from threading import Event
 
 from evals.lab.cluster import Cluster, report
@@ -30,6 +30,7 @@ _BACKLOG = "jobs_waiting{SELECTOR}"
 _FAILED_SHARE = 'sum(rate(requests_total{SELECTOR,code="500"}[1m])) / sum(rate(requests_total{SELECTOR}[1m]))'
 _SHARE_BOUND = 0.05
 _RELIEF_SECONDS = 100
+_ROLLOUT_TIME = timedelta(seconds=20)
 _POLL_SECONDS = 5
 _PATIENCE_SECONDS = 1200
 _HEALTHY_SECONDS = 60
@@ -144,7 +145,7 @@ class Trial:
         self.approve_change(change)
         self._wait_until(lambda: self._run_kubectl(read_generation) != generation)
         own_change = TrueChange(change.id, approved_at, datetime.now(UTC))
-        self.truth.changes.append(own_change)
+        self._record_change(own_change)
         return own_change
 
     def _run_command(self, command: str) -> None:
@@ -152,7 +153,17 @@ class Trial:
         began_at = datetime.now(UTC)
         self._run_kubectl(command)
         if name := CHANGE_BY_COMMAND.get(command):
-            self.truth.changes.append(TrueChange(name, began_at, datetime.now(UTC)))
+            self._record_change(TrueChange(name, began_at, datetime.now(UTC)))
+
+    def _record_change(self, change: TrueChange) -> None:
+        """The cluster also records how it replaces the pods. A verdict may list that."""
+        self.truth.changes.append(change)
+        if "ConfigMap" not in change.name:
+            for kind in ("rollout", "rollback", "scaling"):
+                name = f"the {kind} of Deployment {self.case.target or self.case.workload}"
+                self.truth.changes.append(
+                    TrueChange(name, change.earliest, change.latest + _ROLLOUT_TIME, is_optional=True)
+                )
 
     def _read_log(self) -> None:
         """A log goes with its pod, so this comes before every change."""

@@ -17,7 +17,7 @@ _LOG_LINE = re.compile(r"^(\S+) level=info waiting=(\d+) stuck=(\d)$", re.MULTIL
 
 @dataclass(frozen=True)
 class TrueChange:
-    """A change happened between the two times. An `is_optional` one belongs to the setup, and may be left out."""
+    """A change happened between the two times. An `is_optional` one belongs to the setup or to another change, and may be left out."""
 
     name: str
     earliest: datetime
