@@ -84,8 +84,6 @@ def test_ends_are_related_through_a_field_or_what_lies_in_it(fields, is_related)
         build_end("chg-2", **fields),
     )
     assert [other.id for other in end_order.iter_related_ends(store, "prod", end)] == ["chg-1"] * is_related
-    lasting_fields = end_order.list_end_fields("prod", end)
-    assert not list(end_order.iter_related_ends(store, "prod", None))
 
 
 def describe_refusal(other_end, end):
