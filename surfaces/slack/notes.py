@@ -39,7 +39,7 @@ def build_note_button(proposal: NoteProposal, turn_number: int) -> Button:
 
 
 def build_note_preview_button(turn: Turn) -> Button:
-    return Button("Remember this fix", PART_ACTION_PREFIX + NOTE_PART, turn.reference)
+    return Button("Remember this", PART_ACTION_PREFIX + NOTE_PART, turn.reference)
 
 
 def build_note_message(question: str, proposal: NoteProposal, turn_number: int) -> dict[str, JsonValue]:

@@ -27,7 +27,7 @@ from interlock.core.errors import BadInput, Forbidden
 from interlock.core.text.wording import capitalize_sentence, shorten_with_ellipsis
 
 if TYPE_CHECKING:
-    from interlock.agent.team.feedback import FeedbackServices
+    from interlock.agent.changes.follow_up.second_look import RecoveryServices
     from interlock.approvals.record.changes import Change
     from interlock.core.evidence.model import Evidence
     from interlock.core.identity import Principal
@@ -37,7 +37,7 @@ _QUIET_PERIOD = timedelta(days=30)
 
 
 def propose_note_about_changes(
-    runtime: FeedbackServices,
+    runtime: RecoveryServices,
     requester: Principal,
     change: Change,
     symptom: SymptomToEnd,
@@ -92,7 +92,7 @@ def propose_note_about_changes(
         runtime.conversations.add_turn(turn, requester, shared=True)
 
 
-def _list_changes_before_end(runtime: FeedbackServices, requester: Principal, change: Change) -> list[Change]:
+def _list_changes_before_end(runtime: RecoveryServices, requester: Principal, change: Change) -> list[Change]:
     """Return the changes of the conversation that were made before the symptom ended, oldest first."""
     others = list_conversation_changes(runtime, requester, change.conversation)
     changes = [change, *(other for other in others if other.id != change.id)]
@@ -100,7 +100,7 @@ def _list_changes_before_end(runtime: FeedbackServices, requester: Principal, ch
     return select_changes_before(changes, ended_at or runtime.clock.now())
 
 
-def _was_fault_asked_about(runtime: FeedbackServices, change: Change, symptom: SymptomToEnd) -> bool:
+def _was_fault_asked_about(runtime: RecoveryServices, change: Change, symptom: SymptomToEnd) -> bool:
     follow_ups = FollowUpStore(runtime.store, SystemClock())
     symptom_by_change = follow_ups.list_symptoms(change.cluster, since=change.requested_at - _QUIET_PERIOD)
     return any(

@@ -8,6 +8,8 @@ from __future__ import annotations
 import re
 from collections.abc import Sequence
 
+from pydantic import JsonValue
+
 from interlock.agent.changes.follow_up.symptom import SymptomObservation, mask_name_outside_namespace
 from interlock.agent.investigation.names import parse_object_ref
 from interlock.approvals.record.follow_ups import SymptomToEnd
@@ -84,7 +86,11 @@ def _describe_measured_stop(
 
 
 def _list_named_workloads(tool_runner: ToolRunner, query: str, namespace: str) -> list[ObjectRef]:
-    list_args = {"kind": "workloads", "namespace": namespace, "limit": _MAX_LISTED_WORKLOADS}
+    list_args: dict[str, JsonValue] = {
+        "kind": "workloads",
+        "namespace": namespace,
+        "limit": _MAX_LISTED_WORKLOADS,
+    }
     rows = tool_runner.call_tool("kubernetes_query", list_args).parse_data(QueryData).rows
     return [
         ObjectRef(row.kind, row.namespace, row.name) for row in rows if _is_named_in_query(row.name, query)

@@ -92,7 +92,10 @@ def _check_approval(installation: Installation, thread: Thread, change_id: str) 
         state == "SUCCEEDED" and shop.read_memory_limit(lab) == shop.RUNBOOK_MEMORY,
     )
     _, verdict = _wait_for_text(thread, _VERDICT_PATTERN, seconds=900)
-    yield fact("the verdict is fixed, and orders succeed", verdict == "Fixed:" and shop.is_shop_healthy(lab))
+    yield fact(
+        "the verdict is fixed, and orders succeed",
+        verdict == "The symptom stayed gone:" and shop.is_shop_healthy(lab),
+    )
 
 
 def _check_recurrence(installation: Installation, thread: Thread, first_change_id: str) -> Iterator[Figure]:

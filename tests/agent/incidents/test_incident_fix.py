@@ -1,4 +1,4 @@
-"""An incident names the changes that ended it, and the undo of such a change carries a warning."""
+"""An incident names what changed before it ended, and the undo of such a change carries a warning."""
 
 from __future__ import annotations
 
@@ -72,14 +72,14 @@ def reload_incident(runtime: Runtime, incident: Incident) -> Incident:
 
 
 @pytest.mark.system
-def test_the_threads_changes_come_first_and_another_services_edit_takes_no_credit(runtime: Runtime) -> None:
+def test_an_edit_of_another_service_from_another_thread_is_not_named(runtime: Runtime) -> None:
     incident = triage_alerts(runtime, alert(labels=LABELS, **BEGAN))
     related_id = scale_deployment(runtime, "checkout-api", "cv_other")
     thread_id = scale_deployment(runtime, "feature-store", incident.conversation, "ml-platform")
     unrelated_id = scale_deployment(runtime, "ledger-api", "cv_other")
     incident = triage_alerts(runtime, alert(labels=LABELS, **OVER))
     hold_change(runtime, unrelated_id)
-    expected_text = f"changed before it ended: scale feature-store to 5 ({thread_id}); scale checkout-api to 5 ({related_id})"
+    expected_text = f"changed before it ended: scale checkout-api to 5 ({related_id}); scale feature-store to 5 ({thread_id})"
     assert describe_past_incident(reload_incident(runtime, incident)).endswith(expected_text)
 
 
@@ -96,7 +96,7 @@ def test_an_unrelated_change_alone_only_coincides_with_the_end(runtime: Runtime)
 
 
 @pytest.mark.system
-def test_a_change_is_called_the_fix_only_after_its_symptom_is_gone(runtime: Runtime) -> None:
+def test_a_good_verdict_gives_a_change_no_credit(runtime: Runtime) -> None:
     incident = triage_alerts(runtime, alert(labels=LABELS, **BEGAN))
     change_id = scale_deployment(runtime, "checkout-api", incident.conversation)
     start_change_follow_up(runtime.store, change_id, build_seen_symptom())
@@ -106,10 +106,12 @@ def test_a_change_is_called_the_fix_only_after_its_symptom_is_gone(runtime: Runt
     assert "changed before it ended: scale checkout-api" in describe_past_incident(incident)
     for minutes in (1, 1, 0.6):
         clock.passes(minutes, change_id)
-    assert "fixed by: scale checkout-api" in describe_past_incident(reload_incident(runtime, incident))
+    assert "changed before it ended: scale checkout-api" in describe_past_incident(
+        reload_incident(runtime, incident)
+    )
     (occurrence,) = IncidentMemory(runtime, Principal(ANA)).list_occurrences()
     progress, _ = FollowUpStore(runtime.store, SystemClock()).get(change_id)
-    assert change_id in occurrence.fix and progress.milestones[-1].text in occurrence.changes[0]
+    assert change_id in occurrence.fix and progress.verdict_text in occurrence.changes[0]
 
 
 def test_the_headline_names_the_alerts_that_fire_now(runtime: Runtime) -> None:

@@ -68,8 +68,9 @@ def test_what_a_person_writes_down_counts_more(runtime: Runtime) -> None:
     with pytest.raises(BadInput, match="1 to 500"):
         client.record_fix(ANA, past.id, " ")
     long_ago(runtime, past.id)
-    assert "fixed by: rolled feature-store back to revision 1" in format_incident_opening_message(
-        triage_alerts(runtime, alert())
+    assert (
+        "changed before it ended: rolled feature-store back to revision 1"
+        in format_incident_opening_message(triage_alerts(runtime, alert()))
     )
     assert [r.kind for r in runtime.audit.tail(500) if r.kind == "incident.fixed"] == ["incident.fixed"]
 
@@ -110,5 +111,5 @@ def test_the_commands_tell_the_same(tmp_path: Any, cache: Any, runtime: Runtime)
     assert "Alerts (1 of 1 firing)" in shown and "Timeline (UTC)" in shown
     assert json.loads(run("incidents", "show", incident.id, "--json"))["brief"] == incident.brief
     assert "noted" in run("incidents", "fixed", incident.id, "more memory")
-    assert "fixed by: more memory (local:" in run("postmortem", incident.id)
+    assert "changed before it ended: more memory (local:" in run("postmortem", incident.id)
     assert json.loads(run("postmortem", incident.id, "--json"))["causes"]

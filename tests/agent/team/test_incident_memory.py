@@ -70,7 +70,7 @@ def confirm_incident_fix(app, incident):
 
 def read_memory(app):
     prompt = app.heard[0][0][-1].text
-    return re.findall(r"(?:Earlier|Cause found then|Fix then|Change then|Correction): .*", prompt)
+    return re.findall(r"(?:Earlier|Cause found then|Then|Change then|Correction): .*", prompt)
 
 
 def recall_cart(app, asker=BO, **place):

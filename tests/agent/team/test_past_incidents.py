@@ -40,9 +40,9 @@ def test_the_tool_is_offered_and_answers_by_what_the_asker_may_see(product: Any)
     resolved(asked.runtime, "CartDown", "shop", "raised the cart limit")
     asked.calls, asked.says = (("past_incidents", {}),), "It was fixed by: raised the cart limit {0}."
     asked.ask("did this happen before?", BO, conversation="cv_bo")
-    assert "fixed by: raised the cart limit" in asked.told and in_vault not in asked.told
+    assert "changed before it ended: raised the cart limit" in asked.told and in_vault not in asked.told
     asked.ask("did this happen before?", conversation="cv_ana")
-    assert "fixed by: raised the ledger pool" in asked.told
+    assert "changed before it ended: raised the ledger pool" in asked.told
     turns = map(asked.runtime.conversations.find_latest_turn, ("cv_bo", "cv_ana"))
     assert [can_see_answer(asked.runtime, BO, turn.answer) for turn in turns] == [True, False]
 

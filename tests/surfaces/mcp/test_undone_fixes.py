@@ -42,7 +42,7 @@ def fixed_team(tmp_path_factory):
 def test_a_draft_that_sets_the_failed_value_gets_a_remark(fixed_team):
     team, incident, change = fixed_team
     (remark,) = list_remarks(team)
-    assert remark.startswith(f"This undoes the fix of incident {incident.id} (OutOfMemory")
+    assert remark.startswith(f"This undoes a change from incident {incident.id} (OutOfMemory")
     assert "resources.limits.memory: 192Mi → 48Mi, which failed on " in remark and change.id in remark
 
 

@@ -158,15 +158,17 @@ def test_an_alert_reaches_its_verdict_in_nine_messages_and_260_words(tmp_path, c
         assert direct_card.count("64Mi → 256Mi") == 1 and "128Mi" not in direct_card
         assert "Failed payments a minute: 240" in direct_card
         assert shift.kube.written_names == ["fraud-check"]
-        assert "Fixed by: " in shift.read("COPS")
+        assert "Changed before it ended: " in shift.read("COPS")
         assert "240 before, 1 after" in shift.read("COPS")
         assert "acme" in shift.read("COPS") and not shift.read("DUANA")
         last_question = shift.say("ana", "@interlock are we good? how many payments did we lose", "Yes.")
         assert "stayed gone" in last_question.prompt
         if not has_stranger:
-            (card,) = [message for message in messages if shown(message).startswith("Fixed: ")]
-            shift.press("ana", card, "Remember this fix")
-            assert "This fix held" in shown(shift.slack.answers[-1])
+            (card,) = [
+                message for message in messages if shown(message).startswith("The symptom stayed gone: ")
+            ]
+            shift.press("ana", card, "Remember this")
+            assert "Changed before it ended" in shown(shift.slack.answers[-1])
             shift.press("ana", shift.slack.answers[-1], "Save note")
             assert "Saved as" in shown(shift.slack.answers[-1])
 
@@ -200,7 +202,7 @@ def test_a_request_that_outlives_a_fix_by_hand_says_so_first_and_gets_no_credit(
     shift.await_verdict()
     (incident,) = IncidentClient(shift.runtime).list(BEN)
     assert change.id not in str(incident.fix)
-    assert shift.list_changes()[0].follow_up.ran_after_recovery
+    assert "before this change was made" in shift.list_changes()[0].follow_up.verdict_text
     assert "Changed before it ended" not in shift.read()
 
 

@@ -1,4 +1,4 @@
-"""A fix is called good only if it broke nothing, was watched, and is what ended the symptom."""
+"""A symptom is called gone only if nothing newly fails, and it was watched."""
 
 from __future__ import annotations
 
@@ -18,7 +18,6 @@ from tests.approvals.tasks.gate import IMAGE
 from tests.fakes.changing import ANA
 from tests.fakes.small_cluster import crashing
 from tests.support.fix_threads import (
-    BROKEN,
     EDIT_SETTINGS,
     HEALTHY,
     RESTART,
@@ -26,7 +25,6 @@ from tests.support.fix_threads import (
     build_cluster,
     build_diagnosed_symptom,
     choose_start_time,
-    compute_age,
     get_last_text,
     open_thread,
 )
@@ -46,18 +44,18 @@ def build_cluster_with_crash(crash_minute):
     return build_cluster().workload("back", "shop", container=USES_SETTINGS, **pod_state)
 
 
-@pytest.mark.parametrize(("crash_minute", "stage"), [(2, "unknown"), (-60, "gone")])
+@pytest.mark.parametrize(("crash_minute", "stage"), [(2, "not_helped"), (-60, "gone")])
 def test_a_fix_that_breaks_a_workload_is_no_success(open_thread, crash_minute, stage):
     thread = open_thread(build_cluster_with_crash(crash_minute))
     change_id = thread.execute(EDIT_SETTINGS)
     thread.wait(HEALTHY, 2, 11)
     change = thread.read(change_id)
     assert list_stages(change) == ["applied", stage]
-    is_broken = stage == "unknown"
+    is_broken = stage == "not_helped"
     assert ("back, which the change touched, now has crashes" in get_last_text(change)) is is_broken
     assert ("back, which the change touched, has 0 of 2 pods ready" in get_last_text(change)) is not is_broken
-    assert ("failure of a workload" in describe_setback(change, hidden=False)) is is_broken
-    assert "cannot tell whether it helped" not in get_last_text(change)
+    assert ("A workload newly fails" in describe_setback(change, hidden=False)) is is_broken
+    assert not change.should_offer_undo
 
 
 def test_a_helm_rollback_touches_every_workload_of_its_release(open_thread):
@@ -72,7 +70,7 @@ def test_a_helm_rollback_touches_every_workload_of_its_release(open_thread):
     rollback = replace(thread.read(thread.request(RESTART)), action="run-task", args=args)
     tasks = {"rollback": {"uses": "helm-rollback", "namespace": "shop"}}
     settings = ApprovalsSettings.model_validate({"task_image": IMAGE, "tasks": tasks})
-    observation = check_touched_workloads(thread.runtime.calls(Principal(ANA), ""), [rollback], settings)
+    observation = check_touched_workloads(thread.runtime.calls(Principal(ANA), ""), rollback, settings)
     assert observation.description == "back, which the change touched, now has crashes"
 
 
@@ -100,61 +98,18 @@ def test_failed_reads_interrupt_the_watch_only_if_they_leave_a_gap(open_thread, 
     assert thread.read(change_id).follow_up.stage == stage
 
 
-@pytest.mark.parametrize(("edit_minute", "stage"), [(0.5, "unknown"), (-5, "gone")])
-def test_another_change_while_the_fix_runs_takes_its_credit(open_thread, edit_minute, stage):
-    cluster = build_cluster(restart_minute=0.1)
-    cluster.settings("routes", "shop", {"URL": "b"}, edit_age=compute_age(edit_minute))
-    thread = open_thread(cluster)
-    change_id = thread.request(RESTART)
-    thread.move(change_id, "propose", "approve", "claim")
-    thread.wait(HEALTHY, 1)
-    thread.move(change_id, "succeed")
-    thread.wait(HEALTHY, 0.1, 2, 1)
-    assert list_stages(thread.read(change_id)) == ["applied", stage]
-
-
-@pytest.mark.parametrize(("next_backlog", "stage"), [(HEALTHY, "unknown"), (BROKEN, "gone")])
-def test_one_healthy_sample_before_a_change_takes_its_credit_unless_the_symptom_shows_again(
-    open_thread, next_backlog, stage
-):
-    thread = open_thread(build_cluster())
-    change_id = thread.request(RESTART)
-    thread.wait(HEALTHY, 0.1)
-    thread.move(change_id, "propose", "approve", "claim", "succeed")
-    thread.wait(next_backlog, 0.1)
-    thread.wait(HEALTHY, 2, 1)
-    assert list_stages(thread.read(change_id)) == ["applied", stage]
-
-
-@pytest.mark.parametrize(("offer_minutes", "stage"), [(1.5, "unknown"), (0.2, "gone")])
-@pytest.mark.parametrize("is_measured", [True, False])
-def test_without_a_series_what_only_the_offer_saw_gives_credit_while_it_is_fresh(
-    open_thread, is_measured, offer_minutes, stage
-):
-    thread = open_thread(build_cluster(), has_metrics=is_measured)
-    thread.symptom = None if is_measured else build_diagnosed_symptom("web")
-    change_id = thread.request(RESTART)
-    thread.clock.now += timedelta(minutes=offer_minutes)
-    thread.move(change_id, "propose", "approve", "claim", "succeed")
-    thread.wait(HEALTHY, 0.1, 2, 1)
-    assert list_stages(thread.read(change_id)) == ["applied", "gone" if is_measured else stage]
-
-
-@pytest.mark.parametrize(
-    ("change_request", "pod_minute", "stage"),
-    [(EDIT_SETTINGS, 0.3, "unknown"), (EDIT_SETTINGS, -5, "gone"), (RESTART, 0.3, "gone")],
-)
-def test_a_pod_that_somebody_else_replaced_takes_the_credit(open_thread, change_request, pod_minute, stage):
-    cluster = build_cluster()
-    created_at = choose_start_time() + timedelta(minutes=pod_minute)
+@pytest.mark.parametrize(("restart_minute", "is_listed"), [(-600, True), (0.2, False)])
+def test_a_new_pod_is_listed_unless_a_rollout_made_it(open_thread, restart_minute, is_listed):
+    cluster = build_cluster(restart_minute)
+    created_at = choose_start_time() + timedelta(minutes=0.3)
     cluster.objects["shop", "pods"][0]["metadata"]["creationTimestamp"] = format_time(created_at)
     thread = open_thread(cluster, has_metrics=False)
     thread.symptom = build_diagnosed_symptom("web")
-    change_id = thread.request(change_request)
+    change_id = thread.request(EDIT_SETTINGS)
     thread.move(change_id, "propose", "approve", "claim", "succeed")
     thread.wait(HEALTHY, 0.4, 1, 1)
-    assert list_stages(thread.read(change_id))[:2] == ["applied", stage]
-    assert ("replaced a pod" in get_last_text(thread.read(change_id))) is (stage == "unknown")
+    assert list_stages(thread.read(change_id)) == ["applied", "gone"]
+    assert ("a new pod of Deployment web" in get_last_text(thread.read(change_id))) is is_listed
 
 
 def advance_follow_up(thread, change):

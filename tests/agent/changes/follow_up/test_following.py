@@ -70,7 +70,7 @@ def test_approvers_are_asked_once_and_reminded_once_of_a_request_from_anywhere(r
     assert time.calls == ["ask", "remind", "release"]
 
 
-def test_a_fix_that_does_not_help_is_called_so_and_offers_its_undo(runtime: Runtime) -> None:
+def test_a_symptom_that_still_shows_is_reported_with_the_undo(runtime: Runtime) -> None:
     turn = ask(runtime, WHY)
     change, _ = request_offered_change(runtime, Principal(ANA), turn.reference, 0)
     record_execution(
@@ -82,10 +82,13 @@ def test_a_fix_that_does_not_help_is_called_so_and_offers_its_undo(runtime: Runt
     ended = time.passes(11, change.id)
     assert list_stages(ended) == ["applied", "not_helped"]
     text = shown(dict(build_change_message(ended, "")))
-    assert text.startswith("This did not help: roll feature-store back to revision 1")
-    assert "still finds out-of-memory kills in feature-store" in text and "[Request the undo]" in text
+    assert text.startswith("The symptom still shows: roll feature-store back to revision 1")
+    assert "finds out-of-memory kills in feature-store" in text and "[Request the undo]" in text
     assert "feature-store" not in shown(dict(build_change_message(ended, "", hidden=True)))
-    assert "It did not help" in Outbox(runtime.store).list_conversation_events(turn.conversation)[-1].text
+    assert (
+        "The symptom still shows"
+        in Outbox(runtime.store).list_conversation_events(turn.conversation)[-1].text
+    )
 
 
 def test_a_change_that_nobody_said_the_purpose_of_is_judged_by_what_was_wrong_with_its_target(
@@ -103,7 +106,7 @@ def test_a_change_that_nobody_said_the_purpose_of_is_judged_by_what_was_wrong_wi
     assert list_stages(time.passes(11, change.id)) == ["applied", "not_helped"]
 
 
-def test_what_held_becomes_the_fix_of_its_incident(runtime: Runtime) -> None:
+def test_a_symptom_that_stays_gone_brings_a_note_and_ends_no_incident(runtime: Runtime) -> None:
     incidents = IncidentClient(runtime)
     alert = Alert(
         name="LedgerDown",
@@ -117,14 +120,13 @@ def test_what_held_becomes_the_fix_of_its_incident(runtime: Runtime) -> None:
     record_execution(runtime, change.id)
     time.passes(0.1, change.id)
     assert list_stages(time.passes(1, change.id)) == ["applied", "gone"]
-    assert incidents.incidents.get(incident).fix is None
     assert list_stages(time.passes(0.6, change.id)) == ["applied", "gone", "held"]
-    assert incidents.incidents.get(incident).fix["text"] == f"scale ledger-api to 3 ({change.id})"
+    assert incidents.incidents.get(incident).fix is None
     (lesson,) = list_follow_up_turns(runtime, change.id)
     assert NoteReader(runtime, Principal(ANA)).list_notes("", 5) == []
     confirm_note(runtime, Principal(ANA), lesson.number, lesson.answer.note.digest)
     (note,) = NoteReader(runtime, Principal("local:colleague")).list_notes("ledger", 5)
-    assert "scale ledger-api to 3" in note.text
+    assert note.text.startswith("Changed before it ended: scale ledger-api to 3")
 
 
 def test_a_note_is_proposed_once_for_each_fault(runtime: Runtime) -> None:

@@ -1,4 +1,4 @@
-"""A verdict dates the symptom's end, doubts only related changes before it, and needs traffic.
+"""A verdict dates the symptom's end, lists the changes near it, and needs traffic.
 
 Times are seconds after the write. Each check runs in a new worker, as after a restart.
 """
@@ -29,6 +29,7 @@ from tests.support.fix_threads import (
     open_thread,
 )
 from tests.support.measured_fixes import Shop, build_series_reply
+from tests.support.verdict_courses import convert_to_time, read_report
 
 pytestmark = pytest.mark.system
 
@@ -37,10 +38,6 @@ __all__ = ["open_thread"]
 NOBODY_READS = """@id("unread") forbid(principal, action, resource)
 when {{ context has tool && context.tool == "{}" }};"""
 ERRORS = 'sum(rate(calls_total{job="front",code=~"5.."}[1m]))'
-
-
-def convert_to_time(second):
-    return choose_start_time() + timedelta(seconds=second)
 
 
 def build_shop():
@@ -136,43 +133,51 @@ SOURCES = ["series", "logs", "pods"]
 
 
 @pytest.mark.parametrize("source", SOURCES)
-def test_unrelated_changes_later_changes_and_a_restart_leave_the_verdict_the_same(open_thread, source):
+def test_other_changes_and_a_restart_leave_the_stage_and_the_end_the_same(open_thread, source):
     rng = random.Random(source)
     busy_cluster = build_shop()
     for plural, name in UNRELATED:
         change_object(busy_cluster, plural, name, rng.randrange(-15, 20))
     for plural, name in RELATED:
-        change_object(busy_cluster, plural, name, rng.randrange(30, 125))
+        change_object(busy_cluster, plural, name, rng.randrange(-15, 20))
     quiet = judge_by_source(open_thread, source, build_shop(), (30, 130, 150, 200))
     assert quiet.follow_up.stage == "gone"
     assert quiet.follow_up.symptom_ended_at == convert_to_time(20)
-    assert f"Ended at {convert_to_time(20):%H:%M:%S} UTC" in get_last_text(quiet)
+    assert f"It ended at {convert_to_time(20):%H:%M:%S} UTC" in get_last_text(quiet)
     for checks in ((30, 130, 150, 200), (400, 470, 500, 530)):
         busy = judge_by_source(open_thread, source, busy_cluster, checks)
-        assert get_last_text(busy) == get_last_text(quiet)
-
-
-@pytest.mark.parametrize(
-    ("source", "plural", "name"),
-    [(SOURCES[index % 3], plural, name) for index, (plural, name) in enumerate(RELATED)],
-)
-def test_a_change_of_the_workload_its_settings_or_a_dependency_before_the_end_casts_doubt(
-    open_thread, source, plural, name
-):
-    cluster = change_object(build_shop(), plural, name, 10)
-    change = judge_by_source(open_thread, source, cluster, (30, 130, 150, 200))
-    assert change.follow_up.stage == "unknown"
-    assert f" {name} at " in get_last_text(change)
+        report, _, changes = get_last_text(busy).partition("Changes that I found")
+        assert get_last_text(quiet).startswith(report)
+        assert all(f" {name} at " in changes for _, name in UNRELATED + RELATED)
 
 
 @pytest.mark.parametrize(
     ("source", "tool"),
     [("series", "dependencies"), ("logs", "recent_changes"), ("pods", "kubernetes_query")],
 )
-def test_a_failing_source_removes_no_doubt(open_thread, source, tool):
+def test_a_failing_source_of_changes_is_named(open_thread, source, tool):
     cluster = change_object(build_shop(), "services", "db", 10)
-    change = judge_by_source(open_thread, source, cluster, (30, 130, 150, 800), NOBODY_READS.format(tool))
-    assert change.follow_up.stage == "unknown"
+    change = judge_by_source(open_thread, source, cluster, (30, 130, 150), NOBODY_READS.format(tool))
+    assert "I could not read" in get_last_text(change)
+
+
+def test_a_report_counts_the_requests_in_the_log_since_the_end(open_thread):
+    thread = open_thread(write_log(build_shop(), bad_until=20), has_metrics=False)
+    thread.symptom = build_log_symptom()
+    change = judge_fix(thread, (30, 130, 149))
+    period = f"from {convert_to_time(20):%H:%M:%S} to {convert_to_time(149):%H:%M:%S} UTC"
+    assert read_report(thread, change).endswith(f"Requests in the log {period}: 65.")
+
+
+def test_a_report_counts_the_requests_of_a_counter_since_the_end(open_thread):
+    probe = SymptomProbe(title="failed calls", query=ERRORS, at_most=10)
+    baseline = SymptomSample(at=convert_to_time(-10), value=900)
+    thread = open_thread(build_cluster(), shop=Front(calls_after=800))
+    thread.shop.clock = thread.clock
+    measured = MeasuredSymptom(probe=probe, cluster="toy", window_seconds=60, baseline=baseline)
+    thread.symptom = SymptomToEnd(measured=measured)
+    change = judge_fix(thread, (0, 130, 150))
+    assert read_report(thread, change).endswith(f"about {800 * 130:,}, by calls_total.")
 
 
 def test_the_first_line_of_new_pods_dates_the_end_if_the_old_logs_are_gone(open_thread):
@@ -184,7 +189,7 @@ def test_the_first_line_of_new_pods_dates_the_end_if_the_old_logs_are_gone(open_
 
 
 @pytest.mark.parametrize("source", ["logs", "pods"])
-def test_a_symptom_that_ended_between_its_last_check_and_the_write_earns_no_credit(open_thread, source):
+def test_a_symptom_that_ended_between_its_last_check_and_the_write_is_dated_so(open_thread, source):
     cluster = write_log(build_shop(), bad_until=-70)
     symptom = build_log_symptom()
     symptom = symptom.model_copy(
@@ -200,8 +205,8 @@ def test_a_symptom_that_ended_between_its_last_check_and_the_write_earns_no_cred
     thread = open_thread(cluster, has_metrics=False)
     thread.symptom = symptom
     change = judge_fix(thread, (0, 70, 100, 130), EDIT_SETTINGS)
-    assert change.follow_up.stage == "unknown"
-    assert "before the change" in get_last_text(change)
+    assert change.follow_up.stage == "gone"
+    assert "before this change was made" in get_last_text(change)
 
 
 def test_a_share_of_log_lines_gets_no_verdict_from_a_trickle(open_thread):
@@ -246,7 +251,7 @@ class Front(Shop):
         ('slow_calls{code="5.."}', 'open_calls{job="front"}'),
     ],
 )
-def test_a_fix_gets_no_credit_because_clients_stopped_calling(open_thread, query, traffic):
+def test_a_symptom_cannot_be_measured_if_clients_stopped_calling(open_thread, query, traffic):
     probe = SymptomProbe(title="failed calls", query=query, traffic=traffic, at_most=10)
     baseline = SymptomSample(at=convert_to_time(-10), value=900)
     measured = MeasuredSymptom(probe=probe, cluster="toy", window_seconds=60, baseline=baseline)
@@ -263,21 +268,6 @@ def test_a_fix_gets_no_credit_because_clients_stopped_calling(open_thread, query
         stages.append(follow_up.milestones[1].stage)
         assert follow_up.is_symptom_gone is (stages[-1] == "gone")
     assert stages == ["gone", "unknown", "unknown"]
-
-
-def test_a_later_change_of_the_thread_does_not_join_a_fix_that_the_log_shows_as_done(open_thread):
-    thread = open_thread(write_log(build_shop(), bad_until=20), has_metrics=False)
-    thread.symptom = build_log_symptom()
-    restart = judge_fix(thread, (30,))
-    thread.clock.now = convert_to_time(120)
-    scaling_id = thread.request(("scale", {"kind": "Deployment", "name": "web", "replicas": 3}))
-    thread.move(scaling_id, "propose", "approve", "claim", "succeed")
-    thread.clock.passes(0.1, restart.id)
-    thread.clock.passes(0.5, restart.id)
-    assert [milestone.stage for milestone in thread.read(restart.id).follow_up.milestones] == [
-        "applied",
-        "gone",
-    ]
 
 
 @pytest.mark.parametrize(("checks", "stage"), [((30,), "unknown"), ((30, 130, 150), "gone")])

@@ -58,14 +58,14 @@ def test_a_fix_that_ends_the_symptom_is_reported_with_its_chart(shop):
     [
         ([900], [None] * 4, "has no data"),
         ([900], [700, 400, 200, 100], "better than before"),
-        ([900, 1, 1], [1] * 3, "ended before the change"),
-        ([900], [0, 0, 0, 900], "did not last"),
+        ([900, 1, 1], [1] * 3, "before this change was made"),
+        ([900], [0, 0, 0, 900], "came back"),
     ],
 )
-def test_a_doubtful_recovery_is_no_success(shop, before, after, verdict):
+def test_a_verdict_tells_what_the_values_show(shop, before, after, verdict):
     change, _ = shop.follow_fix(before, after)
     assert verdict in change.follow_up.milestones[-1].text
-    assert change.should_offer_undo is (verdict != "ended before the change")
+    assert change.should_offer_undo is (verdict != "before this change was made")
 
 
 def test_a_useless_fix_is_investigated_again_and_nothing_more_is_requested(shop):

@@ -97,7 +97,7 @@ def test_a_fix_that_works_stays_within_three_messages(workspace, shop, beginning
         clock.passes(1, change.id)
     wait_for_text(slack, "I watch until")
     clock.watch_change(12, change.id)
-    assert "[Remember this fix]" in wait_for_text(slack, "Fixed: ")
+    assert "[Remember this]" in wait_for_text(slack, "The symptom stayed gone: ")
     if beginning == "alert":
         post_alerts(runtime, alert(labels=LABELS, status="resolved", endsAt="2026-11-19T03:20:00Z"))
     assert len(list_bot_messages(slack)) == message_count

@@ -98,19 +98,19 @@ def test_a_fix_that_holds_has_one_message_with_its_chart_and_its_proposed_note(t
     record_execution(thread.shop.runtime, change.id, inverse=STEP)
     thread.measure_backlogs(change, [800, 3, 2, 2, 2, 2])
     (message,) = thread.read_replies()
-    assert message.startswith("Fixed: ")
+    assert message.startswith("The symptom stayed gone: ")
     assert message.count("The symptom is gone") == 1
     assert "900 before, 3 after 4 minutes" in message
     assert f"{change.id} in effect" in str(thread.slack.messages[-1])
-    assert "[Remember this fix]" in message and "[Evidence]" in message
+    assert "[Remember this]" in message and "[Evidence]" in message
 
 
-def test_a_fix_that_does_not_help_gets_one_reply(thread):
+def test_a_symptom_that_still_shows_gets_one_reply(thread):
     change = thread.request_fix()
     record_execution(thread.shop.runtime, change.id, inverse=STEP)
     thread.measure_backlogs(change, [900] * 5)
     message, reply = thread.read_replies()
-    assert message.startswith("This did not help") and "It did not help" in reply
+    assert message.startswith("The symptom still shows") and "The symptom still shows" in reply
 
 
 @pytest.mark.parametrize(
@@ -125,11 +125,11 @@ def test_a_change_that_will_not_run_gets_one_reply(thread, event, setback):
     assert reply.startswith(f"The change {change.id} {setback}")
 
 
-def test_a_channel_that_may_not_see_a_change_hears_only_that_it_did_not_help(thread):
+def test_a_channel_that_may_not_see_a_change_hears_only_that_the_symptom_still_shows(thread):
     change = thread.request_fix()
     follow_up = Progress().copy_with_milestone("not_helped", SystemClock().now(), "web still crashes")
     reply = describe_setback(replace(change, state="SUCCEEDED", follow_up=follow_up), hidden=True)
-    assert reply == f"The change {change.id} did not help. Its page says more."
+    assert reply == f"The symptom still shows after the change {change.id}. Its page says more."
 
 
 @pytest.mark.parametrize("has_thread", [True, False])
@@ -172,7 +172,7 @@ def test_a_symptom_that_comes_back_gets_a_reply(thread):
     record_execution(thread.shop.runtime, change.id, inverse=STEP)
     thread.measure_backlogs(change, [800, 3, 2, 2, 900, 900])
     _, reply = thread.read_replies()
-    assert "It did not last" in reply
+    assert "The symptom came back" in reply
 
 
 def test_a_symptom_that_ended_before_the_fix_gets_no_reply(thread):
@@ -185,7 +185,7 @@ def test_a_symptom_that_ended_before_the_fix_gets_no_reply(thread):
     for _ in range(3):
         clock.passes(4, change.id)
     (message,) = thread.read_replies()
-    assert "it had ended before the change" in message
+    assert "before this change was made" in message
 
 
 @pytest.mark.parametrize(("is_symptom_gone", "reply_count"), [(False, 1), (True, 0)])
@@ -194,10 +194,10 @@ def test_an_unknown_verdict_without_a_report_notifies_unless_the_symptom_is_gone
 ):
     change, runtime = thread.request_fix(), thread.shop.runtime
     record_execution(runtime, change.id, inverse=STEP)
-    progress = Progress(is_symptom_gone=is_symptom_gone).copy_with_milestone(
-        "unknown", SystemClock().now(), "?"
-    )
+    progress = Progress(
+        is_symptom_gone=is_symptom_gone, is_last_check_clean=is_symptom_gone
+    ).copy_with_milestone("unknown", SystemClock().now(), "?")
     with runtime.store.write() as connection:
         FollowUpStore(runtime.store, SystemClock()).save(connection, change.id, progress, ended=True)
     _, *replies = thread.read_replies()
-    assert ["is not known to have helped" in reply for reply in replies] == [True] * reply_count
+    assert ["could not be measured" in reply for reply in replies] == [True] * reply_count

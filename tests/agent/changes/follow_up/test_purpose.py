@@ -76,20 +76,13 @@ def test_a_planned_change_is_read_back_and_gets_no_verdict(open_thread):
 
 
 @pytest.mark.system
-@pytest.mark.parametrize(
-    ("first_request", "later_request"),
-    [
-        (SCALE, ("patch-object", WEB | {"kind": "deployments.apps", "fields": {"spec": {"replicas": 4}}})),
-        (("rollout-restart", WEB), ("rollout-undo", WEB | {"revision": 1})),
-    ],
-)
-def test_a_change_that_a_later_one_overwrites_gets_no_all_clear(open_thread, first_request, later_request):
+def test_a_change_that_a_later_one_overwrites_has_no_undo(open_thread):
     thread = open_thread(build_cluster())
     thread.symptom = SymptomToEnd()
-    change = thread.execute(first_request)
-    later_change = thread.execute(later_request)
-    change = thread.clock.watch_change(24, change)
-    assert get_last_text(change) == f"I no longer watch it: {later_change} has replaced it."
+    change_id = thread.execute(SCALE)
+    assert thread.read(change_id).can_request_undo
+    thread.execute(("patch-object", WEB | {"kind": "deployments.apps", "fields": {"spec": {"replicas": 4}}}))
+    change = thread.clock.passes(1, change_id)
     assert not change.can_request_undo
 
 
@@ -106,7 +99,7 @@ def test_harm_is_reported_in_chat_and_a_direct_request_keeps_its_stages(open_thr
     cluster = SmallCluster().node("node-a").workload("web", "shop", age=compute_age(1), ready=False)
     thread = open_thread(cluster)
     change = follow_change(thread, SymptomToEnd())
-    assert "failure of a workload" in describe_setback(change, hidden=False)
+    assert "A workload newly fails" in describe_setback(change, hidden=False)
     assert change.should_offer_undo
     assert follow_change(thread, SymptomToEnd(), conversation="").follow_up is None
 
@@ -114,7 +107,7 @@ def test_harm_is_reported_in_chat_and_a_direct_request_keeps_its_stages(open_thr
 @pytest.mark.system
 def test_unread_pods_are_not_called_unharmed(open_thread):
     change = follow_change(open_thread(build_cluster(), NOBODY_READS_OBJECTS), SymptomToEnd())
-    assert "cannot tell whether it did harm" in get_last_text(change)
+    assert "could not watch its pods" in get_last_text(change)
 
 
 @pytest.mark.system
@@ -133,7 +126,7 @@ def test_ready_pods_count_as_harmed_if_they_restarted_after_the_change(open_thre
     cluster = SmallCluster().node("node-a").workload("web", "shop", age=age, restarts=(9, 9))
     thread = open_thread(cluster)
     change = thread.clock.watch_change(6, follow_change(thread, SymptomToEnd()).id)
-    assert ("Possible harm" if is_new else "no new failure") in get_last_text(change)
+    assert ("New failure" if is_new else "no new failure") in get_last_text(change)
 
 
 @pytest.mark.system
@@ -143,7 +136,7 @@ def test_a_watch_with_a_gap_gives_no_all_clear(open_thread, watched_minutes):
     thread.symptom = SymptomToEnd()
     change_id = thread.execute(SCALE)
     thread.clock.passes(watched_minutes, change_id)
-    assert "cannot tell whether it did harm" in get_last_text(thread.clock.passes(180, change_id))
+    assert "My watch had a gap" in get_last_text(thread.clock.passes(180, change_id))
 
 
 def test_a_silence_is_named_by_its_matchers():

@@ -36,13 +36,13 @@ LOOKS = {
     [
         ("xx.....", "gone held", "stayed gone for 3 minutes"),
         ("x.x.", "", "check again"),
-        ("x.x.xx", "not_helped", "It did not help: the diagnosis still finds crashes in web"),
-        ("...x", "gone not_helped", "It did not last: the diagnosis again finds crashes in web"),
-        ("??????", "unknown", "cannot tell whether it helped: web could not be diagnosed"),
+        ("x.x.xx", "not_helped", "The symptom still shows: the diagnosis finds crashes in web"),
+        ("...x", "gone not_helped", "The symptom came back: the diagnosis finds crashes in web"),
+        ("??????", "unknown", "could not measure the symptom: web could not be diagnosed"),
         (".?.?", "", "could not be diagnosed"),
         ("..???", "gone", "look again"),
-        ("..????????", "gone unknown", "cannot tell whether it stayed gone"),
-        ("!!!!!!", "unknown", "the alert WebDown still fires"),
+        ("..????????", "gone unknown", "could not measure whether it stayed gone"),
+        ("!!!!!!", "not_helped", "the alert WebDown still fires"),
         ("!!..", "gone", "I watch until 12:06 UTC"),
     ],
 )

@@ -1,4 +1,4 @@
-"""The scrape interval and small noise do not change who gets the credit. Times are seconds after the write."""
+"""The scrape interval and small noise do not change whether a symptom counts as gone. Times are seconds after the write."""
 
 from __future__ import annotations
 
@@ -27,7 +27,7 @@ def scrape_course(course, interval, noise, rng):
         )
         for second in range(-300, 601, 5)
     ]
-    return SymptomSeries(PROBE, samples, WRITTEN_AT, WRITTEN_AT, evidence=None)
+    return SymptomSeries(PROBE, samples, WRITTEN_AT, SymptomSample(at=WRITTEN_AT, value=670), evidence=None)
 
 
 def list_samplings(build_course, seed):
@@ -36,26 +36,6 @@ def list_samplings(build_course, seed):
     return [
         scrape_course(course, interval, noise, rng) for interval in (5, 15, 30, 60) for noise in (0, 0.03)
     ]
-
-
-def earns_credit(series):
-    return (
-        bool(series.recovery)
-        and not series.is_healthy_at(WRITTEN_AT)
-        and not series.find_trend_doubt().reason
-    )
-
-
-def build_drain(rng):
-    pace = rng.uniform(1, 20)
-    end = rng.randrange(5, 300)
-    return lambda second: max(1, pace * (end - second))
-
-
-def build_cycle(rng):
-    half_period = rng.randrange(65, 100)
-    phase = rng.randrange(2 * half_period)
-    return lambda second: 670 if (second + phase) // half_period % 2 else 1
 
 
 def build_fix_after_spike(rng):
@@ -73,18 +53,11 @@ def build_slow_fix(rng):
     return lambda second: max(1, 900 - pace * max(second, 0))
 
 
-@pytest.mark.parametrize("build_course", [build_drain, build_cycle])
-def test_no_sampling_gives_credit_for_an_unchanged_course(build_course):
-    for seed in range(40):
-        assert not any(map(earns_credit, list_samplings(build_course, seed))), seed
-
-
 @pytest.mark.parametrize("build_course", [build_fix_after_spike, build_fix_with_blips, build_slow_fix])
-def test_no_sampling_takes_the_credit_from_a_working_fix(build_course):
+def test_no_sampling_hides_a_recovery(build_course):
     now = WRITTEN_AT + TIMEOUTS.watch_period
     for seed in range(20):
         for series in list_samplings(build_course, seed):
-            assert earns_credit(series), seed
             assert series.confirm_recovery(now, TIMEOUTS, now).state == "gone", seed
 
 
@@ -105,48 +78,22 @@ def test_dips_between_gaps_do_not_add_up():
     assert patchy_series.recovery is None
 
 
-@pytest.mark.parametrize(
-    ("healthy_spans", "gap"),
-    [
-        ([(-40, 601)], (10, 40)),
-        ([(-30, 601)], (-10, 20)),
-        ([(-30, 601)], (-40, 20)),
-        ([(-200, -80), (20, 155)], (-165, -115)),
-    ],
-)
-def test_a_gap_removes_no_doubt(healthy_spans, gap):
-    def read_value(second):
-        return 1 if any(start <= second < end for start, end in healthy_spans) else 670
-
-    series = scrape_course(read_value, 5, 0, random.Random(0))
-    samples = [
-        sample for sample in series.samples if not gap[0] < (sample.at - WRITTEN_AT).total_seconds() < gap[1]
-    ]
-    assert not earns_credit(replace(series, samples=samples))
-
-
-def build_early_recovery(rng):
-    end = rng.randrange(-60, -10)
-    return lambda second: 670 if second < end else 1
-
-
 def build_relapse(rng):
     start = rng.randrange(110, 300)
     return lambda second: 670 if second < 20 or start <= second < start + 120 else 1
 
 
-@pytest.mark.parametrize("build_course", [build_drain, build_early_recovery, build_relapse])
-def test_no_gap_of_up_to_a_minute_earns_credit(build_course):
+def test_no_gap_of_up_to_a_minute_hides_a_relapse():
     now = WRITTEN_AT + TIMEOUTS.watch_period
     rng = random.Random(0)
     for _ in range(150):
-        series = scrape_course(build_course(rng), 5, 0, rng)
-        gap_start = WRITTEN_AT + timedelta(seconds=rng.randrange(-90, 120, 5))
+        series = scrape_course(build_relapse(rng), 5, 0, rng)
+        gap_start = WRITTEN_AT + timedelta(seconds=rng.randrange(90, 300, 5))
         gap_end = gap_start + timedelta(seconds=rng.randrange(10, 60))
         series = replace(
             series, samples=[sample for sample in series.samples if not gap_start <= sample.at <= gap_end]
         )
-        assert series.confirm_recovery(now, TIMEOUTS, now).state != "gone" or not earns_credit(series)
+        assert series.confirm_recovery(now, TIMEOUTS, now).state != "gone"
 
 
 @pytest.mark.parametrize("gap", [(215, 255), (230, 240)])

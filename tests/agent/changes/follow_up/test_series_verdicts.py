@@ -51,7 +51,7 @@ __all__ = ["open_thread"]
 
 COURSES = {
     "recovery": (RECOVERY, "gone"),
-    "recovery before the write": ({-900: 670, -70: 1}, "unknown"),
+    "recovery before the write": ({-900: 670, -70: 1}, "gone"),
     "relapse": ({-900: 670, 20: 1, 200: 670, 240: 1}, "not_helped"),
     "partial relapse": ({-900: 670, 20: 1, 230: 300, 400: 1}, "not_helped"),
     "early relapse": ({-900: 670, 20: 1, 95: 670}, "not_helped"),
@@ -69,32 +69,25 @@ def test_the_times_of_the_checks_do_not_change_the_verdict(open_thread, name):
         thread = open_course(open_thread, ({}, course))
         change = judge_restart(thread, checks)
         assert change.follow_up.stage == stage, checks
-        if stage == "gone":
+        if name == "recovery":
             assert "670 before, 1 after 20 seconds" in read_report(thread, change)
         assert bool(change.follow_up.gone_at) is (stage == "gone" or "relapse" in name)
-        if stage == "unknown":
-            assert "was not the fix" in get_last_text(change)
+        if name == "recovery before the write":
+            assert "before this change was made" in get_last_text(change)
 
 
 @pytest.mark.parametrize(
-    ("second", "is_new", "stage", "is_named"),
-    [
-        (51, False, "gone", False),
-        (10, True, "unknown", True),
-        (10, False, "unknown", True),
-        (-20, False, "unknown", True),
-    ],
+    ("second", "is_new", "is_named"),
+    [(100, False, False), (51, False, True), (10, True, True), (-800, False, True), (-1000, False, False)],
 )
-def test_only_a_change_that_may_have_caused_the_recovery_casts_doubt(
-    open_thread, second, is_new, stage, is_named
-):
+def test_a_change_near_the_end_is_listed(open_thread, second, is_new, is_named):
     cluster = build_cluster().settings("routes", "shop", {"URL": "b"}, edit_age=compute_age(second / 60))
     if is_new:
         cluster.objects["shop", "configmaps"][-1]["metadata"]["creationTimestamp"] = ago(
             compute_age(second / 60)
         )
     change = judge_restart(open_course(open_thread, ({}, RECOVERY), cluster=cluster))
-    assert change.follow_up.stage == stage
+    assert change.follow_up.stage == "gone"
     assert ("ConfigMap routes" in get_last_text(change)) is is_named
 
 
@@ -108,7 +101,7 @@ def test_a_failing_source_makes_the_news_no_better(open_thread, failing_path):
     ("label", "other_since", "stage"),
     [("pod", 20, "gone"), ("pod", -900, "unknown"), ("queue", 20, "unknown")],
 )
-def test_a_series_that_vanishes_earns_credit_only_if_a_new_pod_takes_over(
+def test_a_series_that_vanishes_counts_as_ended_only_if_a_new_pod_takes_over(
     open_thread, label, other_since, stage
 ):
     thread = open_course(open_thread, ({label: "a"}, {-900: 670, 20: None}), ({label: "b"}, {other_since: 1}))
@@ -116,7 +109,7 @@ def test_a_series_that_vanishes_earns_credit_only_if_a_new_pod_takes_over(
 
 
 @pytest.mark.parametrize("early_checks", [(), (3,)])
-def test_simultaneous_changes_are_one_fix_whenever_the_first_check_comes(open_thread, early_checks):
+def test_simultaneous_changes_list_each_other_whenever_the_first_check_comes(open_thread, early_checks):
     thread = open_course(open_thread, ({}, RECOVERY), cluster=build_cluster(restart_minute=0))
     restart_id = thread.request(RESTART)
     edit_id = thread.request(EDIT_SETTINGS)
@@ -124,8 +117,9 @@ def test_simultaneous_changes_are_one_fix_whenever_the_first_check_comes(open_th
     run_checks(thread, restart_id, *early_checks)
     write_change(thread, edit_id, second=8)
     run_checks(thread, edit_id, 30, 120, 150)
-    assert f"together with {edit_id}" in get_last_text(thread.read(restart_id))
-    assert f"together with {restart_id}" in get_last_text(thread.read(edit_id))
+    assert f"{edit_id} (edit ConfigMap settings) at" in get_last_text(thread.read(restart_id))
+    assert f"{restart_id} (restart web) at" in get_last_text(thread.read(edit_id))
+    assert "the rollout of" not in get_last_text(thread.read(edit_id))
 
 
 @pytest.mark.parametrize("is_diagnosed", [False, True])
@@ -140,7 +134,10 @@ def test_an_alert_is_judged_by_its_own_series_of_the_rule(open_thread, is_diagno
     write_change(thread, change_id)
     change = run_checks(thread, change_id, 5, 120, 150, 300, 450, 600, 760)
     assert change.follow_up.stage == "held", change.follow_up
-    assert read_report(thread, change) == "Backlog: 670 before, 1 after 20 seconds (healthy is below 50)."
+    assert (
+        read_report(thread, change)
+        == "Backlog: 670 before, 1 after 20 seconds (healthy is below 50). It has no count of requests."
+    )
 
 
 @pytest.mark.parametrize(
@@ -169,7 +166,7 @@ def test_an_open_request_tells_the_readers_of_its_source_how_it_stands(open_thre
 
 
 @pytest.mark.parametrize(("second", "is_fix"), [(0, True), (180, False)])
-def test_a_change_that_ran_after_the_incident_is_not_its_fix(open_thread, second, is_fix):
+def test_a_change_that_ran_after_the_incident_is_not_named(open_thread, second, is_fix):
     thread = open_course(open_thread, ({}, RECOVERY))
     change_id = thread.request(RESTART)
     incident = open_incident(thread)
@@ -180,69 +177,19 @@ def test_a_change_that_ran_after_the_incident_is_not_its_fix(open_thread, second
     assert infer_incident_fix(thread.runtime, recurrence, Principal(ANA), parse_stored_answer({})) is None
 
 
-@pytest.mark.parametrize("origin", ["deletion", "stranger", "job", "autoscaler"])
-def test_a_new_pod_of_a_dependency_casts_doubt_unless_it_came_by_itself(open_thread, origin):
-    cluster = build_cluster().workload("ledger", "shop")
-    if origin != "stranger":
-        cluster.service("ledger", "shop", {"app": "ledger"})
-        cluster.objects["shop", "configmaps"][0]["data"]["LEDGER_URL"] = "http://ledger:80"
-    created_at = ago(compute_age(10 / 60))
-    metadata = cluster.objects["shop", "pods"][-1]["metadata"]
-    metadata["creationTimestamp"] = created_at
-    if origin == "job":
-        metadata["ownerReferences"] = [{"kind": "Job", "name": "report-1", "controller": True}]
-    if origin == "autoscaler":
-        autoscaler = {
-            "apiVersion": "autoscaling/v2",
-            "kind": "HorizontalPodAutoscaler",
-            "metadata": {"name": "ledger", "namespace": "shop"},
-            "spec": {"scaleTargetRef": {"kind": "Deployment", "name": "ledger"}},
-            "status": {"lastScaleTime": created_at, "desiredReplicas": 2},
-        }
-        cluster.objects["shop", "horizontalpodautoscalers"].append(autoscaler)
-    change = judge_restart(open_course(open_thread, ({}, RECOVERY), cluster=cluster))
-    assert ("replaced a pod" if origin == "deletion" else "The symptom is gone:") in get_last_text(change)
-
-
 @pytest.mark.parametrize(
-    ("course", "text"),
+    ("course", "stage", "text"),
     [
-        ({second: max(1, 400 - 8 * second) for second in range(-100, 60, 5)}, "already ending"),
-        ({second: 670 - second for second in range(-100, 20, 5)} | {20: 1}, "The symptom is gone:"),
-        ({-900: 900, -200: 1, -3: 11, 5: 1}, "already ending"),
-        ({-900: 900, -240: 1, -100: 400, 20: 1}, "The symptom is gone:"),
-        ({-900: 670, -70: 1, 100: 670}, "was not the fix"),
-        ({-900: 670, -25: 1}, "already ending"),
-        ({-900: 670, -25: 1, 5: 670, 30: 1}, "The symptom is gone:"),
-        ({-900: 670, -120: 1, -50: 670, 20: 1, 90: 670}, "came and went"),
+        ({160: None, 740: 1}, "unknown", "had no data for"),
+        ({200: 300, 240: 1, 400: 300, 440: 1}, "not_helped", "far outside"),
     ],
 )
-def test_the_trend_of_the_present_episode_decides_the_credit(open_thread, course, text):
-    cluster = build_cluster().settings("routes", "shop", {"URL": "b"}, edit_age=compute_age(-4.2))
-    change = judge_restart(open_course(open_thread, ({}, course), cluster=cluster), (-10, 5, 120, 150, 310))
-    assert text in get_last_text(change)
-
-
-@pytest.mark.parametrize(
-    ("course", "text"),
-    [({160: None, 740: 1}, "had no data for"), ({200: 300, 240: 1, 400: 300, 440: 1}, "far outside")],
-)
-def test_a_gap_or_short_partial_relapses_leave_open_whether_it_stayed_gone(open_thread, course, text):
+def test_a_gap_or_short_partial_relapses_prevent_that_it_stayed_gone(open_thread, course, stage, text):
     thread = open_course(open_thread, ({}, RECOVERY | course))
     change = judge_restart(thread, (5, 120, 150, 750, 1500))
-    assert "cannot tell whether it stayed gone" in get_last_text(change)
+    assert change.follow_up.stage == stage
     assert text in get_last_text(change)
     assert "670 before" in list_follow_up_turns(thread.runtime, change.id)[-1].answer.brief
-
-
-def test_a_change_after_the_recovery_does_not_join_the_fix(open_thread):
-    thread = open_course(open_thread, ({}, RECOVERY))
-    restart_id = thread.request(RESTART)
-    edit_id = thread.request(EDIT_SETTINGS)
-    write_change(thread, restart_id)
-    write_change(thread, edit_id, second=90)
-    change = run_checks(thread, restart_id, 95, 170, 200)
-    assert [milestone.stage for milestone in change.follow_up.milestones] == ["applied", "gone"]
 
 
 @pytest.mark.parametrize(
@@ -279,11 +226,10 @@ def test_a_record_is_retracted_when_the_series_shows_an_earlier_recovery(open_th
     incidents = IncidentClient(thread.runtime).incidents
     incident = open_incident(thread)
     with thread.runtime.store.write() as connection:
-        fix = {"text": "restart web", "source": "cluster", "principal": ANA}
+        fix = {"text": "restart web", "source": "change", "principal": ANA, "changes": ["chg-1"]}
         incidents.update_fields(connection, incident.id, fix=fix)
     judge_restart(thread)
     assert incidents.get(incident.id).fix is None
-    assert incidents.get(incident.id).events[-1].text.startswith("not the fix")
 
 
 def test_samples_of_the_alert_are_dropped_when_the_offer_brings_its_own_number(open_thread):
@@ -300,3 +246,37 @@ def test_samples_of_the_alert_are_dropped_when_the_offer_brings_its_own_number(o
     progress, _ = follow_ups.get(change_id)
     assert [sample.at for sample in progress.samples] == [convert_to_time(-95)]
     assert progress.present_state.text.startswith("Waiting orders")
+
+
+def test_a_follow_up_of_an_earlier_release_opens_with_its_old_texts(open_thread):
+    thread = open_course(open_thread, ({}, RECOVERY))
+    change_id = thread.request(RESTART)
+    write_change(thread, change_id)
+    milestone = {"stage": "unknown", "at": "2026-10-01T12:00:00Z", "text": "So this change was not the fix."}
+    old_fields = {"together_with": ["chg-1"], "ran_after_recovery": True, "known_change_ids": []}
+    with thread.runtime.store.write() as connection:
+        connection.execute(
+            tables.follow_up.update().values(progress={"milestones": [milestone], **old_fields})
+        )
+    assert get_last_text(thread.read(change_id)) == milestone["text"]
+
+
+@pytest.mark.parametrize(
+    ("kind", "old_text", "text"),
+    [
+        ("fixed", "fixed by: restart web", "changed before it ended: restart web"),
+        ("note", "did not help: restart web", "a problem still showed after: restart web"),
+        (
+            "recalled",
+            "like inc_1 of 2026-10-01; fixed by: restart web",
+            "like inc_1 of 2026-10-01; changed before it ended: restart web",
+        ),
+    ],
+)
+def test_an_incident_of_an_earlier_release_gets_the_new_words(open_thread, kind, old_text, text):
+    thread = open_course(open_thread, ({}, RECOVERY))
+    incidents = IncidentClient(thread.runtime).incidents
+    incident = open_incident(thread)
+    with thread.runtime.store.write() as connection:
+        incidents.add_timeline_event(connection, incident.id, kind, old_text, ANA, ["chg-1"])
+    assert incidents.get_with_timeline(incident.id).events[-1].text == text
