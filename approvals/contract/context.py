@@ -46,6 +46,9 @@ class OwnWrites(Protocol):
     def is_known_stamp(self, cluster: str, stamp: str) -> bool:
         """Return whether the database has the change that left this stamp on an object."""
 
+    def list_lasting_paths(self, stamp: str, *, after_record: int) -> Sequence[str]:
+        """Return the fields that the write with this stamp changed for good, if it came after that audit record."""
+
     def count_reruns(self, cluster: str, jobs: Sequence[KubeObject]) -> int:
         """Count how often these Jobs were rerun, also if the new Jobs are deleted."""
 

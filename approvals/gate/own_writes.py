@@ -13,10 +13,13 @@ from interlock.approvals.contract.model import Target
 from interlock.approvals.contract.writes import compute_step_stamp
 from interlock.approvals.gate.store import ChangeStore
 from interlock.approvals.gate.targets import Operation, read_target_record
+from interlock.approvals.record.card import parse_stored_card
 from interlock.approvals.sequences.arguments import MAX_STEPS
 from interlock.core.clusters.object_diff import PROPOSAL_ANNOTATION
 from interlock.core.clusters.objects import KubeObject
-from interlock.core.errors import PolicyDenied
+from interlock.core.errors import NotFound, PolicyDenied
+from interlock.core.formats.canonical_json import Digest
+from interlock.core.formats.json_view import JsonView
 from interlock.core.store.tables import execution
 
 
@@ -53,6 +56,24 @@ class StoredOwnWrites:
         # A change that runs now may be the one that asks.
         finished_entries = [entry for entry in record if entry.ran_at and entry.state != "CLAIMED"]
         return sum(operation in operations for entry in finished_entries for operation in entry.operations)
+
+    def list_lasting_paths(self, stamp: str, *, after_record: int) -> Sequence[str]:
+        for record in self.change_store.audit.of_kind("change.intend", after=after_record):
+            intent = JsonView(record.body)
+            digest, step_number = Digest(intent.get_text("digest")), intent.get_int("step") or 0
+            if stamp != (compute_step_stamp(digest, step_number) if step_number else digest):
+                continue
+            with suppress(
+                NotFound, PolicyDenied, ValueError
+            ):  # Anyone who can insert rows can store any content.
+                row = self.change_store.read_row(intent.get_text("change"))
+                proposal = row.load_proposal()
+                if not (proposal.end or proposal.returns):
+                    differences = parse_stored_card(row.card or {}).differences
+                    return [
+                        entry.path for entry in differences if entry.is_field and entry.step == step_number
+                    ]
+        return ()
 
     def is_known_stamp(self, cluster: str, stamp: str) -> bool:
         """Return whether the database has the change, or the step of one, that left this stamp on an object."""

@@ -268,22 +268,22 @@ def parse_and_verify_proposal(document: bytes, expected_digest: str) -> Proposal
     # The row may hold anything. Content that is nested too deeply, out of range or without a canonical form
     # is rejected.
     with suppress(ValueError, OverflowError, RecursionError, BadInput):
-        proposal = _parse_proposal(document)
-        if hashlib.sha256(document).hexdigest() == expected_digest and _is_canonical_proposal(document):
+        proposal = _parse_canonical_proposal(document)
+        if proposal and hashlib.sha256(document).hexdigest() == expected_digest:
             return proposal
     raise PolicyDenied(
         "the proposal is not what its digest names: somebody changed it", rule=DIGEST_MISMATCH_RULE
     )
 
 
-def _parse_proposal(document: bytes) -> Proposal:
-    return _PROPOSAL_ADAPTER.validate_python(json.loads(document))
-
-
 @lru_cache(maxsize=128)
-def _is_canonical_proposal(document: bytes) -> bool:
-    """Return whether these are exactly the bytes that their proposal encodes to. It depends on nothing else."""
-    return _parse_proposal(document).to_canonical_json() == document
+def _parse_canonical_proposal(document: bytes) -> Proposal | None:
+    """Return None unless these are exactly the bytes that their proposal encodes to.
+
+    The result is cached, because each return looks at the proposals of all the others.
+    """
+    proposal = _PROPOSAL_ADAPTER.validate_python(json.loads(document))
+    return proposal if proposal.to_canonical_json() == document else None
 
 
 def convert_dataclass_to_json(instance: ChangeRequest | Proposal) -> dict[str, JsonValue]:

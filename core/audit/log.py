@@ -27,6 +27,7 @@ from interlock.core.audit.chain import (
     Verification,
     encode_record_content,
     find_chain_link_problem,
+    get_row_body_bytes,
     link,
     parse_audit_row,
 )
@@ -222,11 +223,16 @@ class AuditLog:
                 for row in rows:
                     yield parse_audit_row(cast("Row", row))
 
-    def of_kind(self, kind: str, *, after: int) -> list[Record]:
-        """Return the records of one kind after number `after`, oldest first."""
+    def of_kind(self, kind: str, *, after: int, mentioning: str = "") -> list[Record]:
+        """Return the records of one kind after number `after`, oldest first.
+
+        With `mentioning`, an id or a digest, the records that lack it are not even parsed.
+        """
         query = select(audit).where(audit.c.seq > after, audit.c.kind == kind).order_by(audit.c.seq)
         with self._store.read() as connection:
-            return [parse_audit_row(cast("Row", row)) for row in connection.execute(query)]
+            rows = cast("Sequence[Row]", connection.execute(query).all())
+        wanted_bytes = mentioning.encode()
+        return [parse_audit_row(row) for row in rows if wanted_bytes in get_row_body_bytes(row)]
 
     def size(self) -> int:
         """Return the number of the newest record, or 0 if the chain is empty."""

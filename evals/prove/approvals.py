@@ -187,6 +187,7 @@ def _prove_returns(store: str, steps: int, number: int, minutes: float) -> list[
     write_count = tally["returned writes"]
     min_count = steps // 100
     peer = f"{store}: {tally['steps']} steps, {tally['twist die']} deaths, {tally['rewinds']} rewound ends"
+    peer += f", {tally['outlasted writes']} writes set again for good, {tally['restores']} restores"
     return [
         Figure(f"{store}_return_violations", int(bool(problem)), "violations", "0", peer, not problem),
         Figure(

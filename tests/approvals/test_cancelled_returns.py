@@ -88,6 +88,19 @@ def test_the_other_fields_and_steps_still_go_back(gate, is_prolonged):
     assert ending.format_status().endswith(f"does not apply to the fields that {lasting.id} set for good.")
 
 
+@pytest.mark.parametrize("last_request", [SCALE_UP, build_steps(build_edit_step("debug"), SCALE_UP)])
+def test_a_return_stops_at_the_stamp_of_a_lasting_change_that_cancelled_nothing(gate, last_request):
+    """Release 0.8.0 made such changes. Here they run while the end is hidden from the gate."""
+    temporary = gate.make_until(SCALE_UP)
+    gate.edit_row(temporary, ending_due_at=None)
+    for request in (build_scale("ranker", 6), last_request):
+        assert not gate.load_proposal(make_lasting(gate, request)).cancels
+    gate.edit_row(temporary, ending_due_at="2026-11-23T00:00:00")
+    gate.wait(hours=2)
+    assert gate.count_replicas() == 4
+    assert "a later change has set spec.replicas" in gate.reload(temporary).ending.reason
+
+
 def test_a_drained_node_stays_cordoned(gate):
     drain = CLUSTER_REQUESTS["drain"]
     name = drain["args"]["name"]

@@ -32,11 +32,14 @@ def has_final_event_record(audit: AuditLog, digest: str, after: int) -> bool:
 
 def count_sent_steps(audit: AuditLog, digest: str, after: int) -> int:
     """Return the number of the last step that, by the audit log, was about to be sent for this digest."""
-    records = [JsonView(record.body) for record in audit.of_kind(_INTENT_EVENT, after=after)]
+    records = [
+        JsonView(record.body) for record in audit.of_kind(_INTENT_EVENT, after=after, mentioning=digest)
+    ]
     return max(
         (record.get_int("step") or 0 for record in records if record.get_text("digest") == digest), default=0
     )
 
 
 def _has_audit_record(audit: AuditLog, kind: str, digest: str, after: int) -> bool:
-    return any(record.body.get("digest") == digest for record in audit.of_kind(kind, after=after))
+    records = audit.of_kind(kind, after=after, mentioning=digest)
+    return any(record.body.get("digest") == digest for record in records)

@@ -39,7 +39,7 @@ from interlock.approvals.gate.rules.checks import (
     get_proposal_approval_requirements,
 )
 from interlock.approvals.gate.rules.effective_policy import EffectivePolicy
-from interlock.approvals.gate.rules.end_order import find_nested_end
+from interlock.approvals.gate.rules.end_order import find_nested_end, is_within_path
 from interlock.approvals.gate.rules.ends import list_implied_actions
 from interlock.approvals.gate.rules.signed_return import (
     MAX_LATENESS,
@@ -55,7 +55,7 @@ from interlock.approvals.registry import find_action
 from interlock.approvals.sequences.arguments import SEQUENCE_ACTION
 from interlock.core.audit.log import AuditLog
 from interlock.core.clock import format_stored_time
-from interlock.core.clusters.object_diff import Object
+from interlock.core.clusters.object_diff import PROPOSAL_ANNOTATION, Object
 from interlock.core.clusters.objects import KubeObject
 from interlock.core.errors import BadInput, NotFound, PolicyDenied, Unreachable
 from interlock.core.redaction import Redactor
@@ -220,7 +220,7 @@ def survey_return(audit: AuditLog, signed_end: SignedEnd, context: ActionContext
             back_numbers |= {entry.number for entry, _ in blocked if _covers_step(reversal, entry)}
             back_numbers.add(reversal.number)
             blocked = [(entry, reason) for entry, reason in blocked if entry.number not in back_numbers]
-        elif obstacle := describe_obstacle(reversal, subject) or describe_unknown_write(subject, context):
+        elif obstacle := _find_obstacle(reversal, subject, signed_end, context):
             blocked.append((reversal, obstacle))
             foreign_numbers.add(reversal.number)
         elif reversal.number in sent_numbers:
@@ -239,6 +239,23 @@ def survey_return(audit: AuditLog, signed_end: SignedEnd, context: ActionContext
     foreign_numbers |= {entry.number for entry in made_reversals if entry not in signed_reversals}
     reasons = "; ".join(reason for _, reason in blocked)
     return ReturnSurvey(back_numbers, due, reasons, has_foreign_values=bool(foreign_numbers - back_numbers))
+
+
+def _find_obstacle(
+    reversal: Reversal, subject: KubeObject, signed_end: SignedEnd, context: ActionContext
+) -> str:
+    """Say why the reversal may not be sent to this object, or return ''."""
+    if obstacle := describe_obstacle(reversal, subject) or describe_unknown_write(subject, context):
+        return obstacle
+    if context.own_writes is None:
+        return ""
+    # A change of release 0.8.0 cancelled nothing. If it was the last to write, its stamp gives it away.
+    stamp = subject.annotations.get(PROPOSAL_ANNOTATION, "")
+    lasting_paths = context.own_writes.list_lasting_paths(stamp, after_record=signed_end.end.origin_record)
+    for path in reversal.paths:
+        if any(is_within_path(lasting_path, path) for lasting_path in lasting_paths):
+            return f"a later change has set {path} of {subject} for good"
+    return ""
 
 
 def _covers_step(reversal: Reversal, other: Reversal) -> bool:

@@ -67,7 +67,7 @@ def read_cancellations(audit: AuditLog, end: End) -> Cancellations:
     field_keys: set[str] = set()
     change_ids: list[str] = []
     undecided_id_by_key: dict[str, str] = {}
-    for record in audit.of_kind("change.claim", after=end.origin_record):
+    for record in audit.of_kind("change.claim", after=end.origin_record, mentioning=end.origin):
         claim = JsonView(record.body)
         entries = [entry for entry in claim.get_children("cancels") if entry.get_text("origin") == end.origin]
         if not entries:
@@ -104,7 +104,11 @@ def _judge_write(
 
 
 def _list_run_records(audit: AuditLog, change_id: str, claim_seq: int, *events: str) -> list[JsonView]:
-    records = [record for event in events for record in audit.of_kind(f"change.{event}", after=claim_seq)]
+    records = [
+        record
+        for event in events
+        for record in audit.of_kind(f"change.{event}", after=claim_seq, mentioning=change_id)
+    ]
     records.sort(key=lambda record: record.seq)
     return [JsonView(record.body) for record in records if record.body.get("change") == change_id]
 

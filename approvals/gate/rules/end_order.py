@@ -146,6 +146,9 @@ def _has_overlap(fields: Fields, other_fields: Fields) -> bool:
 
 
 def is_overlap(field: tuple[Target, str], other_field: tuple[Target, str]) -> bool:
-    outer_path, inner_path = sorted((field[1], other_field[1]), key=len)
-    is_within = f"{inner_path}.".startswith((f"{outer_path}.", f"{outer_path}["))
-    return field[0] == other_field[0] and is_within
+    (target, path), (other_target, other_path) = field, other_field
+    return target == other_target and (is_within_path(path, other_path) or is_within_path(other_path, path))
+
+
+def is_within_path(path: str, outer_path: str) -> bool:
+    return f"{path}.".startswith((f"{outer_path}.", f"{outer_path}["))

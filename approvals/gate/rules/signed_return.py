@@ -191,8 +191,12 @@ def require_signed_return(audit: AuditLog, proposal: Proposal, signed_end: Signe
 
 
 def _list_records(audit: AuditLog, original: Proposal, *events: str, digest: str = "") -> list[JsonView]:
+    # Without a digest, the claims are sought that keep or return the original. Each has its id.
+    mentioning = digest or original.id
     records = [
-        record for event in events for record in audit.of_kind(f"change.{event}", after=original.record)
+        record
+        for event in events
+        for record in audit.of_kind(f"change.{event}", after=original.record, mentioning=mentioning)
     ]
     bodies = [JsonView(record.body) for record in sorted(records, key=lambda record: record.seq)]
     return [body for body in bodies if not digest or body.get_text("digest") == digest]

@@ -323,7 +323,6 @@ explained:
   ": _Path = tuple[str | int, ...]: _Path = None": *type
   ": _Operation = tuple[Op, _Path, JsonValue]: _Operation = None": *type
   ": Fields = set[tuple[Target, str]]: Fields = None": *type
-  "_is_overlap: outer_path, inner_path = sorted((field[1], other_field[1]), key=len): without key=len": a text sorts before the longer ones that begin with it
   "preview_among_ends: if not deployers or _find_endless_step(_list_steps(action, args)):: not deployers or _find_endless_step(_list_steps(action, args)) -> _find_endless_step(_list_steps(action, args))": without a paused deployer, the second preview raises the same error
   "require_possible_end: if JsonView(args.model_dump(mode=\"json\")).get_text(\"arguments\", \"until\"):: without mode='json'": *text
   "require_possible_end: if JsonView(args.model_dump(mode=\"json\")).get_text(\"arguments\", \"until\"):: 'json' -> 'XXjson'": *text
@@ -389,4 +388,3 @@ explained:
   "GitOpsPause.read_current_state: paused_deployer = predict_object_after_write(self.write(args, observed), deployer.raw) or {}: predict_object_after_write(self.write(args, observed), deployer.raw) or {} -> predict_object_after_write(self.write(args, observed), deployer.raw)": a patch of an object always gives an object; the default is for the type checker
   "OutdatedProposals.close_outdated: reason = \"\": reason = None": the reason is only tested for being true
   "OutdatedProposals._find_reason: return \"\": return -> return None": the caller only tests whether it is true
-  "add_overlap_warnings: for write, versions in zip(patches, filter(all, preview.versions), strict=False): without strict=False": that is the default

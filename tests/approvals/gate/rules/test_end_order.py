@@ -41,7 +41,7 @@ def build_row(end, **fields):
 
 def hold_rows(*rows):
     return SimpleNamespace(
-        list_ending_changes=lambda: rows, audit=SimpleNamespace(of_kind=lambda *_, after: [])
+        list_ending_changes=lambda: rows, audit=SimpleNamespace(of_kind=lambda *_, **__: [])
     )
 
 

@@ -30,7 +30,7 @@ def hold_records(*entries):
         SimpleNamespace(seq=seq, kind=f"change.{kind}", body=body)
         for seq, (kind, body) in enumerate(entries, 1)
     ]
-    return SimpleNamespace(of_kind=lambda kind, after: [record for record in records if record.kind == kind])
+    return SimpleNamespace(of_kind=lambda kind, **_: [record for record in records if record.kind == kind])
 
 
 def build_stage(number, state, digest="first", kind="step"):
