@@ -29,7 +29,6 @@ from interlock.core.clusters.namespace_labels import list_silence_namespaces
 from interlock.core.formats.json_view import JsonView
 from interlock.core.policy.restricted_text import RestrictedText
 
-REPLACEMENT_NOTE_PREFIX = "replaced by "
 HIDDEN_REASON_NOTICE = "The reason is hidden here, because it may repeat data that not every reader may see."
 
 

@@ -12,7 +12,13 @@ from datetime import datetime
 from pydantic import JsonValue
 
 from interlock.agent.investigation.calls import ToolCaller
-from interlock.approvals.clusters.job_endings import EndedJob, JobEnding, find_job_ending, judge_job_events
+from interlock.approvals.clusters.job_endings import (
+    EndedJob,
+    JobEnding,
+    find_job_ending,
+    judge_job_events,
+    select_worst_ending,
+)
 from interlock.approvals.contract.writes import Create
 from interlock.approvals.record.changes import Change
 from interlock.approvals.record.follow_ups import Progress, RequestOutcome, Stage
@@ -70,8 +76,11 @@ def poll_job_ends(change: Change, progress: Progress, call_tool: ToolCaller, now
 
 def list_final_jobs(change: Change) -> tuple[EndedJob, ...]:
     """Return the ended Jobs of a change. The follow-up has the last word on a Job that the executor did not see fail."""
-    if change.follow_up and change.follow_up.ended_jobs:
-        return change.follow_up.ended_jobs
+    follow_up = change.follow_up
+    if follow_up and follow_up.ended_jobs:
+        # The Jobs that completed must not stand for another one that could not be read.
+        tells_outcome = select_worst_ending(follow_up.ended_jobs).outcome == follow_up.request_outcome
+        return follow_up.ended_jobs if tells_outcome else ()
     if change.outcome is None or change.cause != "job_ended":
         return ()
     is_followed = change.state != "FAILED" and bool(list_started_jobs(change))

@@ -1,9 +1,14 @@
 """Why a change ended is stored with it. What a person writes in a note does not decide that."""
 
+from dataclasses import replace
+
 import pytest
 
+from interlock.approvals.clusters.job_endings import EndedJob, JobEnding
 from interlock.approvals.gate.review.closing import revoke_open_changes_if_halted
+from interlock.approvals.record.follow_ups import FollowUp
 from interlock.approvals.record.withdrawals import find_replacing_id
+from interlock.surfaces.slack.change_status import describe_request_outcome
 from tests.support.change_routes import open_store
 from tests.support.gate.world import World
 
@@ -41,3 +46,12 @@ def test_a_corrected_request_names_its_correction_whatever_its_note_says(world):
     assert find_replacing_id(world.change_store, change.id) == "chg-0123456789ab"
     history = world.change_client.get_change_history(world.who("ana"), change.id)
     assert [entry["event"] for entry in history] == ["request", "propose", "withdraw", "revoke"]
+
+
+@pytest.mark.parametrize(
+    ("outcome", "reply"), [("succeeded", "started completed"), ("unknown", "I cannot tell")]
+)
+def test_a_completed_job_does_not_stand_for_one_that_was_not_read(world, outcome, reply):
+    follow_up = FollowUp(request_outcome=outcome, ended_jobs=(EndedJob("shop", "a", JobEnding("succeeded")),))
+    change = replace(world.scale(), state="SUCCEEDED", follow_up=follow_up)
+    assert reply in describe_request_outcome(change, hidden=True)
