@@ -29,4 +29,4 @@ def test_a_value_that_looks_like_a_line_stays_one_value_beside_a_redacted_one():
     diff = diff_objects({"data": {"url": "a: 1 -> 2"}}, {"data": {"url": SECRET_TEXT}})
     [difference] = list_card_differences(diff, REDACTOR)
     assert (difference.kind, difference.path, difference.old) == ("field", "data.url", '"a: 1 -> 2"')
-    assert difference.new.startswith('"postgres://shop:<')
+    assert difference.new.startswith('"<secret:')
