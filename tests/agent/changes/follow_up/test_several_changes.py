@@ -42,6 +42,10 @@ pytestmark = pytest.mark.system
 
 __all__ = ["open_thread"]
 
+STRANGER_READS_NOTHING = (
+    '@id("stranger") forbid(principal == Interlock::Person::"person:stranger", action, resource);'
+)
+
 
 def test_the_scaling_of_an_autoscaler_is_listed_once(open_thread: OpenThread) -> None:
     cluster = build_cluster().scaler("web", "shop", 2, 6, 6)
@@ -182,7 +186,7 @@ def test_a_workload_that_somebody_else_stopped_cannot_be_measured(open_thread: O
 
 
 def test_a_verdict_names_no_change_that_a_reader_may_not_see(open_thread: OpenThread) -> None:
-    thread = open_thread(build_cluster().workload("vault", "bank"))
+    thread = open_thread(build_cluster().workload("vault", "bank"), STRANGER_READS_NOTHING)
     scaling = ("scale", {"kind": "Deployment", "namespace": "bank", "name": "vault", "replicas": 3})
     other_id = thread.execute(scaling)
     change_id = thread.execute(RESTART)
