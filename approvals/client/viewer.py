@@ -221,6 +221,10 @@ class ChangeViewer(ChangeReader):
                 "replaced_by": mask(follow_up.replaced_by),
             }
             follow_up = follow_up.model_copy(update=masked_fields)
+        ending = change.ending
+        if ending and ending.cancelled_by:  # A later change may have steps in other namespaces.
+            masked_ids = {"by": mask(ending.by), "cancelled_by": tuple(map(mask, ending.cancelled_by))}
+            ending = ending.model_copy(update=masked_ids)
         earlier_request = change.earlier_request
         if earlier_request and mask(earlier_request.id) != earlier_request.id:
             earlier_request = None
@@ -236,6 +240,7 @@ class ChangeViewer(ChangeReader):
             reruns=tuple(replace(rerun, change=mask(rerun.change)) for rerun in change.reruns),
             rerun_by=tuple(map(mask, change.rerun_by)),
             earlier_request=earlier_request,
+            ending=ending,
         )
 
     def _mask_foreign_ids(self, readers: Sequence[Principal], text: str) -> str:

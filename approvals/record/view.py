@@ -255,7 +255,10 @@ def _explain_status(change: Change, status: Status) -> str:
         return ending.format_status()
     if change.redone_by:
         return "It was taken back, and then made again."
-    return WORDING_BY_STATUS[status].explanation
+    explanation = WORDING_BY_STATUS[status].explanation
+    if ending and ending.cancelled_by and status not in ("superseded", "undone"):
+        return f"{explanation} The fields that a later change set for good stay as they are.".lstrip()
+    return explanation
 
 
 def _explain_missed_return(ending: Ending) -> str:

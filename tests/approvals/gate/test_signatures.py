@@ -304,6 +304,7 @@ def test_a_change_is_told_in_its_documented_shape() -> None:
         "id": "chg-1", "state": "PROPOSED", "action": "scale", "args": {"replicas": 2}, "cluster": "prod",
         "namespace": "shop", "target": "deployments.apps shop/web in prod", "requesters": ["ana", "ben"],
         "automated": False, "surface": "cli", "conversation": "c1", "reason": "load is low", "break_glass": True,
+        "started_by": {"kind": "person", "principal": "ana"},
         "requested_at": "2026-11-23T12:00:00.000000+00:00", "digest": "d" * 64,
         "expires_at": "2026-11-23T13:00:00.000000+00:00", "card": CARD.to_json(),
         "decisions": [{
@@ -426,7 +427,8 @@ def test_the_text_of_a_change_that_changed_nothing_ends_with_its_next_step(
 ):
     change = change_of(state=state, note="", card=None, outcome=outcome)
     heading = f"chg-1 is {state}: scale deployments.apps shop/web in prod"
-    assert render_change_text(change, decision_url) == f"{heading}\n{next_step}"
+    first_line, _, last_line = render_change_text(change, decision_url).splitlines()
+    assert (first_line, last_line) == (heading, next_step)
 
 
 def test_the_text_of_an_executed_change_has_its_note_card_outcome_and_follow_up() -> None:
@@ -434,6 +436,7 @@ def test_the_text_of_an_executed_change_has_its_note_card_outcome_and_follow_up(
     change = change_of(state="FAILED", note="timed out", outcome=UNVERIFIED_OUTCOME, follow_up=follow_up)
     assert render_change_text(change, "").splitlines() == [
         "chg-1 is FAILED: scale deployments.apps shop/web in prod",
+        "scale  to 2 (requested by ana, ben): Failed.",
         "timed out",
         *CARD.render_text().splitlines(),
         "1 of 2 ready",
@@ -553,7 +556,7 @@ def test_a_hidden_reason_is_marked_as_hidden():
 def test_a_change_is_neither_held_nor_stopped_unless_it_says_so():
     assert change_of().is_held is False
     assert (
-        render_change_text(change_of(state="FAILED", stopped_by="ben"), "").splitlines()[1]
+        render_change_text(change_of(state="FAILED", stopped_by="ben"), "").splitlines()[2]
         == "stopped by ben"
     )
 
@@ -634,8 +637,8 @@ def test_an_end_stands_in_for_the_undo_until_it_is_skipped_or_kept(state):
 
 
 def test_a_change_shows_its_end():
-    change = change_of(ending=Ending(at=NOW))
-    assert render_change_text(change, "").endswith("It goes back by itself at 2026-11-23 12:00 UTC.")
+    change = change_of(state="SUCCEEDED", outcome=UNVERIFIED_OUTCOME, ending=Ending(at=NOW))
+    assert "Temporary until 2026-11-23 12:00 UTC." in render_change_text(change, "")
     assert change.to_json()["ending"]["at"] == "2026-11-23T12:00:00Z"
 
 

@@ -383,7 +383,7 @@ def test_a_change_with_an_end_shows_both_directions_and_its_requester_ends_it_ea
     notes = kube.annotations("shop", "web").get("note")
     change = json.loads(terminal.call(*ASKED, "--arg", "until=2h", "--json").out)
     assert "after it is made" in change["text"] and len(change["card"]["return_diff"]) == 1
-    assert "It goes back by itself at" in terminal.decide("approve", change, "bo").out
+    assert "Temporary until" in terminal.decide("approve", change, "bo").out
     early_end = terminal.call("request", "end-change", "--arg", f"change={change['id']}", "--reason", "done")
     assert (early_end.code, kube.annotations("shop", "web").get("note")) == (0, notes)
-    assert "It has ended" in terminal.call("show", change["id"]).out
+    assert "Ended early by person:ana" in terminal.call("show", change["id"]).out

@@ -45,7 +45,7 @@ def test_the_offer_and_the_card_show_the_end_and_the_requester_ends_it_early(tea
     team.slack.until(lambda: any(change.state == "APPROVED" for change in team.list_changes()))
     for _ in range(2):
         team.runtime.approvals.worker.run_single_pass()
-    wait_for_text(team, "): It has ended, and its fields are back.")
+    wait_for_text(team, "): Ended early by person:ana. Its fields are back.")
     assert team.kube.annotations("shop", "web")["note"] == "before"
 
 
@@ -63,6 +63,7 @@ def test_a_reminder_names_the_end_and_the_button_and_the_model_ask_to_keep_the_c
     wait_for_text(team, f"eep {change.id} for another 4h]")
     press_button(team, "UANA", "Request to keep it")
     wait_for_text(team, f"{change.id} stays for good")
+    wait_for_text(team, "asks to keep “annotate web” in namespace shop")
 
 
 def test_a_skipped_return_reaches_the_requester_and_the_approver_without_a_thread(team):
@@ -77,7 +78,7 @@ def test_a_skipped_return_reaches_the_requester_and_the_approver_without_a_threa
     approvals.worker.run_single_pass()
 
     def list_notices():
-        return [message for message in team.slack.messages if "did not go back" in shown(message)]
+        return [message for message in team.slack.messages if "Did not go back" in shown(message)]
 
     team.slack.until(lambda: len(list_notices()) == 2)
     assert len({message["channel"] for message in list_notices()}) == 2

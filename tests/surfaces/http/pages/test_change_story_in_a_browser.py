@@ -192,12 +192,15 @@ def test_on_a_phone_the_demos_undo_warns_first_and_the_fix_then_says_that_it_was
                 break
         fix_url = tab.script("location.href")
         press(tab, "Request the undo")
-        assert tab.script("document.querySelector('h1').innerText") == "Undo of “roll back acquirer”"
+        assert (
+            tab.script("document.querySelector('h1').innerText")
+            == "Undo of “roll acquirer back to revision 1”"
+        )
         assert "may bring it back" in tab.script("document.querySelector('h1 + .warning').innerText")
         assert "later edit" not in tab.text() and is_on_first_screen(tab, ".diff .summary")
         press(tab, "Continue as demo")
         press(tab, "Approve the undo", "it was not the cause")
         wait_for_text(tab, "applied and read back")
         tab.open(fix_url)
-        assert "Undone by a later change" in tab.text() and "stayed gone" not in tab.text()
+        assert "See the undo" in tab.text() and "stayed gone" not in tab.text()
         assert "Request the undo" not in list_buttons(tab) and "To undo" not in tab.text()

@@ -41,14 +41,14 @@ def test_two_people_approve_by_keyboard_and_see_what_came_of_it(pages_service: A
                   "2 people", "person:ana", "the page is wrong", "Nobody has decided yet."):  # fmt: skip
         assert words in said, words
     approve(bo, change)
-    assert "1 of 2 approvals are there" in bo.text()
+    assert "1 of 2 given" in bo.text()
     assert pages_service.kube.annotations("shop", "web")["note"] != "two people"
 
     cy = person("cy")
     cy.open(page)
     assert "I read the card" in cy.text()
     approve(cy, change)
-    said = until(cy, page, "Read back")
+    said = until(cy, page, "Applied")
     assert "applied and read back" in said and "interlock request annotate" in said
     assert pages_service.kube.annotations("shop", "web")["note"] == "two people"
     [button] = cy.script("[...document.querySelectorAll('main form button')].map(node => node.innerText)")
@@ -61,7 +61,7 @@ def test_the_list_leads_to_a_change_that_needs_a_reason_and_that_one_deny_ends(
     change = pages_service.asked(annotations={"note": "listed"})
     bo = person("bo")
     bo.open(f"{pages_service.url}/changes")
-    assert "waits for a decision" in bo.text()
+    assert "Needs approval" in bo.text()
     headline = bo.script("document.querySelector('.earlier a').innerText")
     assert headline.startswith("person:ana asks to annotate web: annotations.note ")
     assert headline.endswith("→ listed")
@@ -140,7 +140,7 @@ def test_an_old_login_is_sent_to_sign_in_again_and_comes_back(pages_service: Any
     bo.submit()
     assert bo.script("location.pathname") == f"/changes/{change.id}"
     approve(bo, change)
-    assert "You have approved this: 1 of 2 approvals" in bo.text() and "typed before." in bo.text()
+    assert "You have approved this." in bo.text() and "typed before." in bo.text()
     assert "refused" not in bo.text()
 
 
@@ -242,7 +242,7 @@ def test_on_a_phone_the_difference_comes_first_and_the_decision_stays_under_the_
         bo.script(f"scrollTo(0, {where} * document.documentElement.scrollHeight)")
         assert bo.script(IN_SIGHT) == [True] * 3, where
     approve(bo, change)
-    assert "1 of 2 approvals are there" in bo.text()
+    assert "1 of 2 given" in bo.text()
 
 
 def test_on_a_phone_the_panel_is_small_and_notes_and_decisions_are_readable(

@@ -211,7 +211,7 @@ def test_who_decided_already_is_not_sent_to_sign_in(pages_service: Any, bo: http
     change = pages_service.asked()
     assert bo.post(f"/changes/{change.id}/decisions", data=fields(bo, change)).status_code == 303
     text = bo.get(f"/changes/{change.id}").text
-    assert "You have approved this: 1 of 2" in text and "Sign in again" not in text
+    assert "You have approved this." in text and "1 of 2 given" in text and "Sign in again" not in text
 
 
 def test_a_halt_is_said_above_the_list(pages_service: Any, bo: httpx.Client) -> None:

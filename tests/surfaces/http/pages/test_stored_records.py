@@ -102,7 +102,7 @@ def test_an_old_approval_is_found_by_its_target_and_a_request_over_mcp_has_the_g
     assert "heron/acquirer.yaml:2. This change does not edit Git" in change_page
     assert "The trouble has ended. Queue heron: 0" in change_page
     for page in audit_pages:
-        assert "roll back acquirer" in page and "reason: heron" in page
+        assert "roll acquirer back" in page and "reason: heron" in page
 
 
 def test_the_pages_are_equal_in_two_worlds_that_differ_in_what_the_reader_may_not_see(tmp_path):

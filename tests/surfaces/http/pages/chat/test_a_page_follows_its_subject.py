@@ -234,7 +234,7 @@ def test_both_services_follow_a_change_to_its_end_and_keep_a_typed_reason(browse
     approver.submit()
     for tab in tabs:
         tab.until(
-            "[...document.querySelectorAll('.progress .done')].some(step => step.innerText == 'Applied')"
+            "[...document.querySelectorAll('.progress .done')].some(step => step.innerText == 'Change')"
         )
     assert "This moved on before you sent: I am not sure yet" in second_window.text()
     assert [tab.complaints for tab in tabs] == [[], [], []]

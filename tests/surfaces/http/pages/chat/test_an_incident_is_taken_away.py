@@ -105,5 +105,8 @@ def test_a_joined_fix_is_in_the_postmortem_and_a_colleague_sees_the_same_inciden
     wait_for_text(tab, "applied and read back")
     tab.open(f"{incident_url}/postmortem")
     deeds = tab.text().partition("What was done")[2]
-    assert re.search("Roll back acquirer · .* Undone: made, and then taken back", deeds)
-    assert re.search("Undo of “roll back acquirer” · .* Applied", deeds) and "stayed gone" not in deeds
+    assert re.search("Roll acquirer back to revision 1 · .* Undone", deeds)
+    assert (
+        re.search("Undo of “roll acquirer back to revision 1” · .* Applied", deeds)
+        and "stayed gone" not in deeds
+    )
