@@ -108,6 +108,9 @@ targets:
     tests:
       - tests/approvals/gate/execution/test_signed_writes.py::test_a_stored_write_digest_tests_no_guesses_without_the_key
       - tests/approvals/gate/test_signatures.py
+  - module: interlock.approvals.record.outcome
+    tests:
+      - tests/approvals/gate/test_signatures.py
   - module: interlock.approvals.record.changes
     tests:
       - tests/approvals/gate/test_signatures.py
@@ -129,6 +132,7 @@ targets:
       - tests/approvals/clusters/test_access_review.py
   - module: interlock.approvals.gate.execution.preflight
     tests:
+      - tests/approvals/record/test_earlier_rows.py
       - tests/approvals/gate/execution/test_preflight.py
       - tests/approvals/gate/execution/test_reassessment.py
       - tests/approvals/gate/rules/test_night_rule.py::test_a_return_rests_on_the_night_rule_and_needs_no_firing_alert
@@ -163,6 +167,7 @@ targets:
       - tests/approvals/gate/test_store.py
   - module: interlock.approvals.gate.execution.journal
     tests:
+      - tests/approvals/record/test_sent_writes.py
       - tests/approvals/gate/execution/test_journal.py
   - module: interlock.approvals.gate.execution.sender
     tests:
@@ -199,6 +204,7 @@ targets:
     tests: [tests/approvals/tasks/test_template.py]
   - module: interlock.approvals.gate.execution.sequence
     tests:
+      - tests/approvals/record/test_earlier_rows.py
       - tests/approvals/sequences/test_steps.py
       - tests/approvals/sequences/test_stuck_pod.py
       - tests/approvals/test_signed_returns.py::test_a_return_reads_each_step_back_and_reports_one_that_did_not_hold
