@@ -76,6 +76,7 @@ def test_a_request_that_changes_nothing_and_cancels_nothing_is_still_refused(gat
 def test_the_other_fields_and_steps_still_go_back(gate, is_prolonged):
     temporary = gate.make_until(build_steps(SCALE_UP, build_limits(min_replicas=3, max_replicas=70)))
     lasting = make_lasting(gate, build_limits(max_replicas=70))
+    assert lasting.card.diff == ("spec.maxReplicas keeps its present value for good",)
     assert lasting.outcome.inverse["action"] is None
     if is_prolonged:
         temporary = gate.run_change(gate.request_other_end("keep-change", temporary, until="10m"))

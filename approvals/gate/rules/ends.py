@@ -37,6 +37,7 @@ from interlock.approvals.gate.rules.end_order import (
 from interlock.approvals.gate.store import ChangeStore
 from interlock.approvals.gate.targets import RecordEntry
 from interlock.approvals.record.card import Card
+from interlock.approvals.record.differences import CardDifference
 from interlock.approvals.record.masked_diff import list_card_differences
 from interlock.approvals.sequences.arguments import (
     SequenceArgs,
@@ -46,7 +47,7 @@ from interlock.approvals.sequences.arguments import (
 )
 from interlock.core.assessment.model import ChangeFinding, sort_findings
 from interlock.core.clock import format_stored_time, parse_time
-from interlock.core.clusters.object_diff import Diff, FieldChange, diff_objects
+from interlock.core.clusters.object_diff import Diff, FieldChange, diff_objects, escape_invisible_chars
 from interlock.core.clusters.objects import KubeObject
 from interlock.core.errors import BadInput, PolicyDenied
 from interlock.core.formats.json_view import JsonView
@@ -97,6 +98,14 @@ class EndPlan:
         if kept := self.kept_card:
             card = replace(card, differences=kept.differences)
             return_differences = kept.return_differences
+        if self.cancelled_fields and not card.differences:
+            paths = dict.fromkeys(entry.path for entry in self.cancelled_fields)
+            texts = (
+                redactor.clean_text(escape_invisible_chars(f"{path} keeps its present value for good"))
+                for path in paths
+            )
+            remarks = tuple(CardDifference(kind="remark", text=text) for text in texts)
+            card = replace(card, differences=remarks, undone_by="requesting the earlier value")
         if self.end is None:
             return card
         findings = tuple(

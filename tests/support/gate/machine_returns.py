@@ -20,6 +20,7 @@ from sqlalchemy import update
 
 from interlock.approvals.gate.endings import Ending
 from interlock.approvals.gate.execution import preflight
+from interlock.approvals.gate.own_writes import StoredOwnWrites
 from interlock.approvals.gate.reversal import Reversal
 from interlock.approvals.gate.review import end_schedule, returns
 from interlock.approvals.gate.review.restored import restore_backup
@@ -174,7 +175,7 @@ class ReturnMachine(RuleBasedStateMachine):
         for value in random.choice([[write.written], there_and_back, [write.earlier, write.written]]):
             if change := self.request_lasting(write.key, write.path, value, random):
                 self.gate.approve_change(change)
-                self.gate.board.fault = random.choice([None, None, None, "answered", "not sent"])
+                self.gate.board.fault = random.choice([None, None, "answered", "not sent"])
                 self.work(random.randrange(1000))
         if number % 2:
             self.reach_end(number // 2)
@@ -552,7 +553,10 @@ RETURN_BUGS = {
     ),
     "return-grown": (
         "a change that was proposed earlier runs without naming the return",
-        replace_function((preflight, "describe_unsigned_cancellation", lambda *_: "")),
+        replace_function(
+            (preflight, "describe_unsigned_cancellation", lambda *_: ""),
+            (StoredOwnWrites, "list_lasting_paths", lambda *_, **__: ()),
+        ),
     ),
     "return-restored": (
         "a return runs after a restore",
