@@ -44,7 +44,8 @@ def find_overwriting_id(change: Change, others: Sequence[Change]) -> str:
     for other in others:
         is_later = made_at and find_made_time(other) and _order_change(other) > _order_change(change)
         is_lasting = is_known_as_made(other) and other.action not in (END_ACTION, KEEP_ACTION)
-        if is_later and is_lasting and other.cluster == change.cluster and overwrites_change(other, change):
+        is_neighbour = other.id != change.id and other.cluster == change.cluster
+        if is_later and is_lasting and is_neighbour and overwrites_change(other, change):
             return other.id
     return ""
 

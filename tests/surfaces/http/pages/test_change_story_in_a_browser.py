@@ -200,7 +200,7 @@ def test_on_a_phone_the_demos_undo_warns_first_and_the_fix_then_says_that_it_was
         assert "later edit" not in tab.text() and is_on_first_screen(tab, ".diff .summary")
         press(tab, "Continue as demo")
         press(tab, "Approve the undo", "it was not the cause")
-        wait_for_text(tab, "applied and read back")
+        wait_for_text(tab, "Applied.")
         tab.open(fix_url)
         assert "See the undo" in tab.text() and "stayed gone" not in tab.text()
         assert "Request the undo" not in list_buttons(tab) and "To undo" not in tab.text()

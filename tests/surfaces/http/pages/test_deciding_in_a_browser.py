@@ -37,7 +37,7 @@ def test_two_people_approve_by_keyboard_and_see_what_came_of_it(pages_service: A
     bo.open(page)
     said = bo.text()
     assert "signed in as person:bo" in said
-    for words in ("asks to annotate web", "deployments.apps shop/web in toy", '-> "two people"', change.digest[:12],
+    for words in ("asks to annotate web", "Deployment web in namespace shop on toy", '-> "two people"', change.digest[:12],
                   "2 people", "person:ana", "the page is wrong", "Nobody has decided yet."):  # fmt: skip
         assert words in said, words
     approve(bo, change)
@@ -49,7 +49,7 @@ def test_two_people_approve_by_keyboard_and_see_what_came_of_it(pages_service: A
     assert "I read the card" in cy.text()
     approve(cy, change)
     said = until(cy, page, "Applied")
-    assert "applied and read back" in said and "interlock request annotate" in said
+    assert "Applied." in said and "interlock request annotate" in said
     assert pages_service.kube.annotations("shop", "web")["note"] == "two people"
     [button] = cy.script("[...document.querySelectorAll('main form button')].map(node => node.innerText)")
     assert "undo" in button.lower()

@@ -102,7 +102,7 @@ def test_a_joined_fix_is_in_the_postmortem_and_a_colleague_sees_the_same_inciden
     tab.script("document.querySelector('#reason').focus()")
     tab.type("it was not the cause")
     press(tab, "Approve the undo")
-    wait_for_text(tab, "applied and read back")
+    wait_for_text(tab, "Applied.")
     tab.open(f"{incident_url}/postmortem")
     deeds = tab.text().partition("What was done")[2]
     assert re.search("Roll acquirer back to revision 1 · .* Undone", deeds)
