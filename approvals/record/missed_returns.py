@@ -6,6 +6,8 @@ Mechanism: only a change whose execution the executor recorded settles another.
 
 from __future__ import annotations
 
+from collections.abc import Iterator
+
 from sqlalchemy import Text, cast, or_, select
 
 from interlock.approvals.contract.model import Target
@@ -35,10 +37,11 @@ def list_rows_owing_returns(change_store: ChangeStore) -> list[ChangeRow]:
 
 def find_settling_change(change_store: ChangeStore, row: ChangeRow) -> str:
     """Return the id of the later lasting change that undid a change, or set the last of its fields, or ''."""
-    if row.ending is None or row.ending.state != "skipped":
+    if row.ending is None or row.ending.state != "skipped" or row.ending.settlement:
         return ""
     remaining_fields = _collect_written_fields(find_origin(change_store, row))
-    for later_row in _list_later_successes(change_store, row):
+    marks = {row.id, *(target.name for target, _ in remaining_fields)}
+    for later_row in _iter_later_successes(change_store, row, marks):
         last_row = [later_row, *list_keepers(change_store, later_row)][-1]
         if last_row.ending:  # It goes back to the value that is stuck.
             continue
@@ -53,7 +56,9 @@ def find_settling_change(change_store: ChangeStore, row: ChangeRow) -> str:
     return ""
 
 
-def _list_later_successes(change_store: ChangeStore, row: ChangeRow) -> list[ChangeRow]:
+def _iter_later_successes(change_store: ChangeStore, row: ChangeRow, marks: set[str]) -> Iterator[ChangeRow]:
+    """Yield only those whose request holds one of the marks, because an open list asks this every few seconds."""
+    request_text = cast(change.c.request, Text)
     own_execution = execution.alias()
     started_at = select(own_execution.c.at).where(own_execution.c.digest == row.digest).scalar_subquery()
     query = (
@@ -61,12 +66,12 @@ def _list_later_successes(change_store: ChangeStore, row: ChangeRow) -> list[Cha
         .join(execution, execution.c.change == change.c.id)
         .where(change.c.state == "SUCCEEDED", change.c.id != row.id)
         .where(execution.c.cluster == row.cluster, execution.c.at >= started_at)
+        .where(or_(*(request_text.contains(mark, autoescape=True) for mark in marks)))
         .order_by(execution.c.at)
     )
     with change_store.store.read() as connection:
         change_ids = connection.scalars(query).all()
-    rows = (find_row(change_store, change_id) for change_id in change_ids)
-    return [later_row for later_row in rows if later_row]
+    return filter(None, (find_row(change_store, change_id) for change_id in change_ids))
 
 
 def _collect_written_fields(row: ChangeRow) -> set[tuple[Target, str]]:
