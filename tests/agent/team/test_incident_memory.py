@@ -267,7 +267,7 @@ def test_a_search_gives_an_earlier_recurrences_note_until_it_is_deleted(product)
     )
     delete_note(app.runtime, ANA, note_id)
     app.ask("seen before?", BO)
-    assert FIX not in app.told and "no fix that you may see" in app.told
+    assert FIX not in app.told and "no change that you may see" in app.told
 
 
 def test_a_long_post_keeps_its_last_finding_and_its_footer(product):
