@@ -31,6 +31,7 @@ if TYPE_CHECKING:
     from interlock.approvals.record.changes import Change
 
 FIX_PREFIX = "changed before it ended: "
+NOTE_PREFIX = "a person noted: "
 TOOL = "recent_changes"
 MAX_LOOKBACK_MINUTES = 43_200
 _MAX_FOREIGN_CHANGES = 5
@@ -58,7 +59,8 @@ class Fix:
 
 
 def describe_fix(fix: Mapping[str, JsonValue]) -> str:
-    return f"{FIX_PREFIX}{fix['text']}"
+    """A team note is a person's own sentence, and may name no change at all."""
+    return f"{NOTE_PREFIX if 'note' in fix else FIX_PREFIX}{fix['text']}"
 
 
 def list_incident_changes(

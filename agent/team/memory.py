@@ -32,7 +32,7 @@ from interlock.agent.incidents.answers import (
     join_briefs,
     select_standing_findings,
 )
-from interlock.agent.incidents.fix import FIX_PREFIX, describe_fix, describe_fix_change
+from interlock.agent.incidents.fix import NOTE_PREFIX, describe_fix, describe_fix_change
 from interlock.agent.incidents.fix_readers import list_change_calls
 from interlock.agent.incidents.incident import Incident, list_fix_change_ids
 from interlock.agent.incidents.memory_index import list_chat_conversations
@@ -292,7 +292,7 @@ class IncidentMemory:
                 )
                 line = f"{note.text} ({author}, {note.id})"
                 if is_unchanged and proposal.is_fix:
-                    occurrence.fix = f"{FIX_PREFIX}{line}"
+                    occurrence.fix = f"{NOTE_PREFIX}{line}"
                 else:
                     occurrence.corrections.append(line)
 

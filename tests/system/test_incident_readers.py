@@ -96,7 +96,7 @@ def test_each_reader_gets_the_changes_of_a_fix_that_they_may_read(company):
     alert = build_alert("DevWebDown", "shop")
     incident_id = company.send_alerts(alert)
     changes = [request_scaling(company, "vault", "safe"), request_scaling(company, "shop", "cart")]
-    fix = build_fix_from_changes(changes, "change").to_json()
+    fix = build_fix_from_changes(changes).to_json()
     store_fix(company, incident_id, fix)
     client = IncidentClient(company.runtime)
     own_text = f"changed before it ended: scale cart to 3 ({changes[1].id})"
@@ -129,7 +129,7 @@ def test_a_recurrence_of_only_foreign_alerts_changes_nothing_for_a_team(company,
     foreign_alert = build_alert("Hot", "vault")
     company.send_alerts(foreign_alert)
     company.resolve_alerts(own_alert, foreign_alert)
-    fix = build_fix_from_changes([request_scaling(company, "shop", "cart")], "cluster")
+    fix = build_fix_from_changes([request_scaling(company, "shop", "cart")])
     store_fix(company, incident_id, fix.to_json())
     client = IncidentClient(company.runtime)
     earlier_view = client.get(PEOPLE["bo"], incident_id)

@@ -77,11 +77,21 @@ class Chart(StrictModel):
         factor = ceil(self.point_count / max_points)
         if factor <= 1:
             return self
+        padding = 0
+        if self.kind == "line" and self.limit is not None:
+            # The newest value gets a step of its own. Otherwise a peak would hide a return below the limit.
+            factor = ceil((self.point_count - 1) / (max_points - 1))
+            padding = -(self.point_count - 1) % factor
         merged_series = tuple(
-            series.model_copy(update={"values": self._merge_values(series.values, factor)})
+            series.model_copy(
+                update={"values": self._merge_values((None,) * padding + series.values, factor)}
+            )
             for series in self.series
         )
-        return self.model_copy(update={"series": merged_series, "step_seconds": self.step_seconds * factor})
+        start = self.get_time(-padding)
+        return self.model_copy(
+            update={"series": merged_series, "start": start, "step_seconds": self.step_seconds * factor}
+        )
 
     def _merge_values(self, values: tuple[float | None, ...], factor: int) -> tuple[float | None, ...]:
         merged_values: list[float | None] = []

@@ -262,9 +262,7 @@ def test_a_search_gives_an_earlier_recurrences_note_until_it_is_deleted(product)
     run_incident(app, "The disk is full.")
     app.calls = (("past_incidents", {}),)
     app.ask("seen before?", BO)
-    assert (
-        f"changed before it ended: {FIX}" in app.told and "Not searched: faults reported in chat" in app.told
-    )
+    assert f"a person noted: {FIX}" in app.told and "Not searched: faults reported in chat" in app.told
     delete_note(app.runtime, ANA, note_id)
     app.ask("seen before?", BO)
     assert FIX not in app.told and "no change that you may see" in app.told

@@ -141,7 +141,7 @@ def test_one_press_records_the_fix_and_a_recurrence_does_not_show_it_as_its_own(
     first_post = list_bot_messages(team, "COPS")[0]
     assert "Looking into it" in first_post and CAUSE not in first_post and "quokka" not in first_post
     post_alerts(team.runtime, recurrence)
-    assert f"Then: changed before it ended: {note['text']}" in team.model.prompts[-1]
+    assert f"Then: a person noted: {note['text']}" in team.model.prompts[-1]
 
 
 def test_a_private_incident_thread_finds_its_own_turns(team):

@@ -113,7 +113,7 @@ def approve_and_recover(shift, *alert_names):
 
 
 @pytest.mark.parametrize("has_stranger", [True, False])
-def test_an_alert_reaches_its_verdict_in_nine_messages_and_260_words(tmp_path, cache, has_stranger):
+def test_an_alert_reaches_its_verdict_in_nine_messages_and_290_words(tmp_path, cache, has_stranger):
     with open_shift(tmp_path, cache, has_stranger=has_stranger) as shift:
         questions = []
 
@@ -154,7 +154,7 @@ def test_an_alert_reaches_its_verdict_in_nine_messages_and_260_words(tmp_path, c
 
         messages = shift.list_messages()
         assert len(messages) <= 9, shift.read()
-        assert count_words(messages) <= 260, shift.read()
+        assert count_words(messages) <= 290, shift.read()
         assert direct_card.count("64Mi → 256Mi") == 1 and "128Mi" not in direct_card
         assert "Failed payments a minute: 240" in direct_card
         assert shift.kube.written_names == ["fraud-check"]

@@ -4,6 +4,8 @@ from __future__ import annotations
 
 from datetime import UTC, datetime
 
+import pytest
+
 from interlock.agent.answers.charts.model import Chart, ChartSeries
 from interlock.agent.answers.charts.selection import ChartSources, build_answer_charts
 from interlock.core.evidence.model import Evidence, EvidenceId
@@ -88,3 +90,13 @@ def test_downsampling_adds_up_counts_and_keeps_gaps():
 def test_a_bucket_that_was_only_partly_read_is_left_out():
     curve = build_curve([(second, 1) for second in range(5, 48)], 5, 48, 10, reduce_to_count)
     assert curve.values == (10, 10, 10)
+
+
+@pytest.mark.parametrize("point_count", [21, 40, 360, 361])
+def test_a_shorter_line_with_a_limit_keeps_its_newest_value(point_count):
+    series = (ChartSeries(name="jobs", values=(*[670] * (point_count - 1), 1)),)
+    chart = Chart(kind="line", title="t", start=START, step_seconds=60, series=series, limit=50)
+    short_chart = chart.downsample(20)
+    assert short_chart.point_count <= 20
+    assert short_chart.series[0].values[-2:] == (670, 1)
+    assert short_chart.get_time(short_chart.point_count - 1) == chart.get_time(point_count - 1)
