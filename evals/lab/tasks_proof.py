@@ -136,7 +136,8 @@ def _check_tasks(lab: TaskLab) -> Iterator[Check]:
         "the index exists",
         bool(lab.query_database("SELECT to_regclass('payments_merchant_interlock_idx')")),
     )
-    yield "a failed task stops the steps", lab.run_steps(*steps)render_change_text(, "").count(": not started") == 2
+    status = render_change_text(lab.run_steps(*steps), "")
+    yield "a failed task stops the steps", status.count(": not started") == 2
 
     change = lab.run_steps(
         lab.build_task_step("own", word="a=b,c@d"),

@@ -141,11 +141,14 @@ def print_change(change: ChangeDocument, *, as_json: bool, is_demo: bool = False
 def format_change_details(change: ChangeDocument, *, is_demo: bool = False) -> Iterable[str]:
     """Yield the lines that describe a change to a person."""
     yield f"{change['id']}  {change['state']}"
-    yield from _iter_view_lines(change)
+    # An approver reads the worst finding first, and the card starts with it.
+    leads_with_finding = change["state"] == "PROPOSED" and bool((change["card"] or {}).get("findings"))
+    yield from () if leads_with_finding else _iter_view_lines(change)
     if change["note"]:
         yield escape_invisible_chars(f"note: {change['note']}")
     yield ""
     yield from escape_invisible_chars(_format_card(change) or _format_change_request(change)).split("\n")
+    yield from _iter_view_lines(change) if leads_with_finding else ()
     if change.get("advice"):
         from interlock.agent.changes.advice.model import Advice
 
