@@ -47,17 +47,17 @@ RANKER = DEPLOYMENTS, "shop", "ranker"
 WEB = DEPLOYMENTS, "shop", "web"
 AUTOSCALER = AUTOSCALERS, "shop", "api"
 WEIGHTS = {
-    "make": 6,
+    "make": 8,
     "work": 8,
     "reach_end": 6,
-    "edit": 2,
+    "edit": 3,
     "end_early": 2,
     "keep": 2,
     "upset": 2,
     "calm": 2,
     "rewind": 3,
-    "outlast": 7,
-    "outlast_with_earlier_request": 2,
+    "outlast": 5,
+    "outlast_with_earlier_request": 1,
     "undo_lasting": 1,
     "back_up": 1,
     "restore": 2,
@@ -235,8 +235,8 @@ class ReturnMachine(RuleBasedStateMachine):
         """The database goes back to its backup, and the cluster does not."""
         if not self.backup:
             self.back_up(number)
-            self.reach_end(0)
-            self.outlast(number)
+            if number // 3 % 2:
+                self.outlast_return()
         self.note_keeps()
         store, _, close_store = self.opener()
         restore_backup(store, self.backup, self.gate.clock)
@@ -252,6 +252,16 @@ class ReturnMachine(RuleBasedStateMachine):
             case.is_restored = True
         self.tally["restores"] += 1
         self.reach_end(number)
+
+    def outlast_return(self):
+        """A change goes back, and then its value is signed for good."""
+        case = self.find_waiting_case()
+        self.reach_end(0)
+        for write in case.writes if case else ():
+            if write.key in (RANKER, WEB, AUTOSCALER):
+                change = self.request_lasting(write.key, write.path, write.written, Random(0))
+                if change:
+                    self.gate.run_change(change)
 
     def work(self, number):
         """A new process makes two passes, and may be broken in upon at one commit, read or write."""
