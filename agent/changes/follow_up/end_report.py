@@ -24,8 +24,12 @@ def add_end_report(
     if end.at < reader.written_at - CLOCK_TOLERANCE and not progress.find_stage_time("synced"):
         end_sentence += ", before this change was made"
     earlier_ends = reader.history.describe_earlier_ends(end.at) if reader.history else ""
+    # An incident names only what changed while its symptom showed, and so not the release that brought it.
+    first_seen_at = reader.measured.baseline.at if reader.measured else reader.symptom.seen_at
     foreign_changes = [
-        entry.text for entry in near_changes.changes if entry.change is None and entry.at <= end.at
+        entry.text
+        for entry in near_changes.changes
+        if entry.change is None and (first_seen_at or entry.at) <= entry.at <= end.at
     ]
     progress = progress.model_copy(
         update={"symptom_ended_at": end.at, "foreign_changes": tuple(foreign_changes[-_MAX_STORED_CHANGES:])}

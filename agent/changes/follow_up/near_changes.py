@@ -39,7 +39,7 @@ if TYPE_CHECKING:
 
 CLOCK_TOLERANCE = timedelta(seconds=2)
 """Kubernetes gives times to the second, from its own clock."""
-_TIME_BEFORE_END = timedelta(minutes=15)
+_LEAD_TIME = timedelta(minutes=5)
 _TIME_AFTER_END = timedelta(minutes=1)
 _MAX_OWN_CHANGES = 200
 _MAX_LISTED_CHANGES = 20
@@ -90,7 +90,8 @@ class NearChangeFinder:
     reader: SymptomReader
 
     def find_changes(self) -> NearChanges:
-        start = self.reader.end.at - _TIME_BEFORE_END
+        """Begin shortly before the change, because one that acts slowly is made long before the end."""
+        start = min(self.reader.end.at, self.reader.written_at) - _LEAD_TIME
         end = min(self.reader.end.at + _TIME_AFTER_END, self.reader.now)
         with capture_gaps() as gap_log:
             needs = self._read_needs()
@@ -136,9 +137,8 @@ class NearChangeFinder:
     ) -> tuple[list[ClusterChange] | None, bool]:
         """Return the changes, or None if no namespace could be read, and whether all could."""
         tool_runner = self.tool_runner
-        elapsed_time = max(
-            tool_runner.clock.now() - start, timedelta()
-        )  # another replica's clock can be ahead
+        # The clock of another replica can be ahead.
+        elapsed_time = max(tool_runner.clock.now() - start, timedelta())
         minutes = ceil(elapsed_time / timedelta(minutes=1)) + 1
         namespaces = {*self._namespaces, *(ref.namespace for ref in needs)} - {""}
         changes: list[ClusterChange] = []
@@ -152,7 +152,23 @@ class NearChangeFinder:
                     if namespace in self._namespaces or change.subject in needs:
                         changes.append(change)
                 read_count += 1
-        return (changes if read_count else None), read_count == len(namespaces)
+        if not read_count:
+            return None, False
+        with suppress_read_errors():
+            return [*changes, *self._iter_earlier_rollouts(changes)], read_count == len(namespaces)
+        return changes, False
+
+    def _iter_earlier_rollouts(self, changes: Sequence[ClusterChange]) -> Iterator[ClusterChange]:
+        """A namespace's changes have only the newest rollout of each workload, so ours would hide a colleague's."""
+        known_revisions = {(change.subject, change.revision) for change in changes if change.revision}
+        for workload in sorted({workload for workload, _ in known_revisions}):
+            args = {"kind": workload.kind.lower(), "namespace": workload.namespace, "name": workload.name}
+            for rollout in parse_changes_from_tool_data(
+                self.tool_runner.call_tool("rollout_history", args).data
+            ):
+                # The first revision is listed as the workload's creation.
+                if rollout.revision != 1 and (workload, rollout.revision) not in known_revisions:
+                    yield rollout
 
     def _read_new_pods(
         self, needs: Sequence[ObjectRef], changes: Sequence[ClusterChange], start: datetime

@@ -57,6 +57,11 @@ def record_presence_after_change(
     return progress
 
 
+def may_come_from_rollout(symptom: SymptomToEnd) -> bool:
+    """Return whether a change shows this symptom by itself, while it replaces pods."""
+    return symptom.kind in (*_ROLLOUT_SYMPTOMS, Symptom.ROLLOUT_STUCK)
+
+
 def get_last_seen_time(progress: Progress, symptom: SymptomToEnd) -> datetime | None:
     """Return the time of the last diagnosis or sample that showed the symptom."""
     if symptom.measured is None:

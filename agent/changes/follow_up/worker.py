@@ -20,6 +20,7 @@ from interlock.agent.changes.follow_up.incident_link import (
     schedule_incident_update,
 )
 from interlock.agent.changes.follow_up.jobs import FOLLOW_UP_JOB_KIND, start_change_follow_up
+from interlock.agent.changes.follow_up.presence import may_come_from_rollout
 from interlock.agent.changes.follow_up.second_look import (
     SECOND_LOOK_JOB_KIND,
     RecoveryServices,
@@ -143,7 +144,14 @@ class FollowUpWorker:
                 self._update_approvers(change)
 
     def _diagnose_and_store_symptom(self, change: Change) -> SymptomToEnd:
-        symptom = self._follower.diagnose_target_symptom(change) or SymptomToEnd(seen_at=change.requested_at)
+        symptom = self._follower.diagnose_target_symptom(change)
+        if (
+            symptom
+            and may_come_from_rollout(symptom)
+            and not self._client.get_redacted_change(change.id).is_open
+        ):
+            symptom = None  # The change began during the diagnosis, which may have seen its own rollout.
+        symptom = symptom or SymptomToEnd(seen_at=change.requested_at)
         with self._runtime.store.write() as connection:
             self._follow_ups.save_symptom(connection, change.id, symptom, replace=False)
         return symptom

@@ -78,7 +78,7 @@ def test_the_times_of_the_checks_do_not_change_the_verdict(open_thread, name):
 
 @pytest.mark.parametrize(
     ("second", "is_new", "is_named"),
-    [(100, False, False), (51, False, True), (10, True, True), (-800, False, True), (-1000, False, False)],
+    [(100, False, False), (51, False, True), (10, True, True), (-280, False, True), (-320, False, False)],
 )
 def test_a_change_near_the_end_is_listed(open_thread, second, is_new, is_named):
     cluster = build_cluster().settings("routes", "shop", {"URL": "b"}, edit_age=compute_age(second / 60))

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from contextlib import ExitStack
+from copy import deepcopy
 from datetime import timedelta
 from pathlib import Path
 
@@ -25,6 +26,7 @@ from tests.support.fix_threads import (
     HEALTHY,
     RAISE_LIMITS,
     RESTART,
+    RESTARTED_AT,
     OpenThread,
     Thread,
     build_alert,
@@ -173,6 +175,26 @@ def test_only_an_edit_of_the_same_key_takes_the_undo_away(open_thread: OpenThrea
     thread.execute(EDIT_SETTINGS)
     thread.wait(HEALTHY, 1)
     assert [thread.read(change_id).can_request_undo for change_id in (first_id, second_id)] == [False, True]
+
+
+def test_our_restart_does_not_hide_the_rollout_of_a_colleague_before_it(open_thread: OpenThread) -> None:
+    cluster = build_cluster(restart_minute=-2)
+    replica_sets = cluster.objects["shop", "replicasets"]
+    restarted_set = deepcopy(replica_sets[-1])
+    restarted_set["metadata"] |= {
+        "name": "web-third",
+        "uid": "third",
+        "creationTimestamp": ago(compute_age(0)),
+    }
+    restarted_set["metadata"]["annotations"]["deployment.kubernetes.io/revision"] = "3"
+    restarted_set["spec"]["template"]["metadata"]["annotations"] = {RESTARTED_AT: "again"}
+    replica_sets.append(restarted_set)
+    thread = open_thread(cluster)
+    change_id = thread.execute(RESTART)
+    thread.wait(HEALTHY, 2, 1)
+    rolled_out_at = choose_start_time() - timedelta(minutes=2)
+    changes = f"UTC: the rollout of Deployment web at {rolled_out_at:%H:%M:%S} and this change at"
+    assert changes in get_last_text(thread.read(change_id))
 
 
 def test_a_workload_that_somebody_else_stopped_cannot_be_measured(open_thread: OpenThread) -> None:
