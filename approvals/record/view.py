@@ -79,7 +79,7 @@ WORDING_BY_STATUS: Mapping[Status, Wording] = {
     ),
     "refused": Wording("Refused", "was denied"),
     "denied": Wording("Denied", "was denied"),
-    "expired": Wording("Expired", "expired, and was not made", "It was not approved and made in time."),
+    "expired": Wording("Expired", "expired, and was not made"),
     "cancelled": Wording("Cancelled", "was cancelled, and was not made"),
     "outdated": Wording(
         "Outdated",

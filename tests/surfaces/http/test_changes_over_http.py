@@ -161,6 +161,7 @@ def test_a_change_is_the_documented_object_at_every_stage(
             "undoes",
             "undone_by",
             "redone_by",
+            *("returns", "returned_by", "keeps", "kept_by", "superseded_by", "reruns", "rerun_by"),
         }
         assert {*document, *optional_fields} == {*schema["properties"]}
     card = schema["properties"]["card"]["oneOf"][1]
