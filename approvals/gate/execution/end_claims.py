@@ -40,7 +40,9 @@ def record_end_at_claim(
     ending = kept_change.row.ending
     if ending is None or ending.state != "pending":
         raise ProposalInvalid(f"{proposal.keeps} no longer waits for its end", "stale")
-    kept_change.store_ending(ending.model_copy(update={"state": "kept", "by": proposal.id}), due_at=None)
+    kept_change.store_ending(
+        ending.model_copy(update={"state": "kept", "by": proposal.id, "reason": ""}), due_at=None
+    )
     kept_change.notify_conversations(kept_change.row.state, "")
     return {**audit_fields, "keeps": proposal.keeps}
 

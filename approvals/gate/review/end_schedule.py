@@ -186,7 +186,9 @@ class EndSchedule:
         was_cut_off = attempt.state in ("SUCCEEDED", "FAILED", "STALE") and (
             survey is None or bool(survey.due)
         )
-        was_early = is_unwritten and now < signed_end.end.at
+        # An early end that has expired leaves the hour after the signed end.
+        has_time_left = attempt.state == "EXPIRED" and now < signed_end.end.at + MAX_LATENESS
+        was_early = has_time_left or (is_unwritten and now < signed_end.end.at)
         # A later change's value looks like a colleague's, until that change is known to have written it.
         has_new_cancellation = (
             signed_end.row.ending and signed_end.row.ending.cancelled_by != ending.cancelled_by

@@ -251,6 +251,7 @@ class ReturnMachine(RuleBasedStateMachine):
         for case in self.cases.values():
             case.is_restored = True
         self.tally["restores"] += 1
+        self.work(0)
         self.reach_end(number)
 
     def outlast_return(self):

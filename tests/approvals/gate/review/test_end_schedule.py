@@ -123,7 +123,8 @@ def test_a_return_that_left_something_due_is_tried_again_only_if_it_was_early_or
         (("13:59", "DENIED"), ("pending", "")),
         (("13:59", "FAILED"), ("pending", "its note")),
         (("14:00", "DENIED"), ("skipped", "its note")),
-        (("14:00", "EXPIRED"), ("skipped", TOO_LATE)),
+        (("14:00", "EXPIRED"), ("pending", "")),
+        (("15:00", "EXPIRED"), ("skipped", TOO_LATE)),
         *((("14:00", state, None, 4), ("pending", "its note")) for state in ("SUCCEEDED", "FAILED", "STALE")),
     ):
         assert judge_attempt(gate, change, attempt, *arguments) == result, arguments
