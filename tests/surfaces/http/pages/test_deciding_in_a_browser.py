@@ -123,7 +123,7 @@ def test_what_has_expired_is_decided_no_more(pages_service: Any, person: Person)
     bo.tab_to("Approve: annotate web")
     bo.submit()
     bo.complaints.clear()
-    assert "Expired:" in bo.text() and bo.script("document.querySelectorAll('main form').length") == 0
+    assert "Expired." in bo.text() and bo.script("document.querySelectorAll('main form').length") == 0
     assert bo.script("document.querySelector('[role=alert]').innerText.length > 0")
     assert pages_service.kube.annotations("brief", "web")["note"] == "before"
 
