@@ -120,3 +120,13 @@ def test_the_command_lists_the_returns_and_says_that_a_cluster_was_not_read(gate
         )
     assert warnings[0].startswith(f"warning: {change.id} will not go back by itself")
     assert warnings[1].startswith("warning: prod could not be read")
+
+
+def test_a_change_that_was_approved_in_the_backup_does_not_run_again(gate, empty_store):
+    change = gate.approve_change(gate.request_action(SCALE_UP))
+    back_up(gate)
+    assert gate.executor.execute_change(change.id) == "SUCCEEDED"
+    gate.run_change(gate.request_action(build_scale("ranker", 2)))
+    restore(gate, empty_store)
+    gate.wait(seconds=1)
+    assert (gate.reload(change).state, gate.count_replicas()) == ("STALE", 2)

@@ -14,7 +14,8 @@ from sqlalchemy import Connection
 
 from interlock.approvals.clusters.ownership import is_paused
 from interlock.approvals.gate.own_writes import StoredOwnWrites
-from interlock.approvals.gate.rules.signed_return import RESTORE_RECORD_KIND
+from interlock.approvals.gate.review.closing import SYSTEM_ACTOR
+from interlock.approvals.gate.rules.signed_return import RESTORE_RECORD_KIND, RESTORED
 from interlock.approvals.gate.store import ChangeStore
 from interlock.core.audit import AuditLog
 from interlock.core.clock import Clock
@@ -35,7 +36,16 @@ def restore_backup(store: Store, path: Path, clock: Clock) -> tuple[BackupSummar
         audit.append_in(connection, RESTORE_RECORD_KIND, {"rows": summary.rows, "sha256": summary.sha256})
 
     summary = restore_database_backup(store, path, before_commit=record_restore)
-    return summary, make_awaited_ends_due(ChangeStore(store, audit, clock))
+    change_store = ChangeStore(store, audit, clock)
+    _close_approved_changes(change_store)
+    return summary, make_awaited_ends_due(change_store)
+
+
+def _close_approved_changes(change_store: ChangeStore) -> None:
+    """A change that was approved in the backup may have run after it, so it needs new signatures."""
+    for row in change_store.list_changes_in_states({"APPROVED"}):
+        with change_store.open_transaction(row.id) as transaction:
+            transaction.apply_transition("stale", actor=SYSTEM_ACTOR, note=RESTORED)
 
 
 def make_awaited_ends_due(change_store: ChangeStore) -> list[str]:

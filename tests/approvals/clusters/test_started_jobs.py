@@ -22,6 +22,10 @@ INTENT = SimpleNamespace(target=Target("prod", "cronjobs.batch", "shop", "nightl
 SUBJECT = "The Job shop/nightly-abc"
 
 
+def format_job_sentence(effect):
+    return effect.job.format_sentence() if effect.job else ""
+
+
 @pytest.mark.parametrize(
     ("condition", "reason", "state", "note", "is_watched"),
     [
@@ -40,7 +44,7 @@ def test_the_job_with_the_stamp_is_judged_by_its_condition(condition, reason, st
         metadata = {"annotations": {PROPOSAL_ANNOTATION: "abc"}}
         context.cluster.put("jobs.batch", "shop", "nightly-abc", kind="Job", metadata=metadata, status=status)
     effect = ACTION.check_effect(None, context, INTENT)
-    assert (effect.state, effect.note) == (state, note)
+    assert (effect.state, format_job_sentence(effect)) == (state, note)
     assert effect.evidence == Untrusted(note or "Job shop/nightly-abc is running")
     assert [job.name for job in ACTION.list_pods_to_monitor(None, context, INTENT)] == [
         "nightly-abc"
@@ -105,11 +109,8 @@ def test_no_later_step_builds_on_a_deleted_task_unless_it_is_known_to_have_compl
         "events", "shop", "a", involvedObject={"kind": "Job", "name": "nightly-abc"}, reason=reason
     )
     effect = action.check_effect(args, context, INTENT)
-    assert (effect.state, effect.note, effect.evidence) == (
-        state,
-        f"{SUBJECT} {phrase}",
-        Untrusted(effect.note),
-    )
+    assert (effect.state, format_job_sentence(effect)) == (state, f"{SUBJECT} {phrase}")
+    assert effect.evidence == Untrusted(f"{SUBJECT} {phrase}")
     declared_args = args.model_copy(update={"seen_target": "a"})
     assert action.check_effect(declared_args, context, INTENT).state == "unknown"
 
@@ -126,7 +127,7 @@ def test_a_task_says_how_its_job_ended(condition, state, phrase):
     )
     context.cluster.put("jobs.batch", "shop", "nightly-abc", kind="Job", metadata=metadata, status=status)
     effect = action.check_effect(args, context, INTENT)
-    assert (effect.state, effect.note) == (state, f"{SUBJECT} {phrase}")
+    assert (effect.state, format_job_sentence(effect)) == (state, f"{SUBJECT} {phrase}")
 
 
 def test_a_task_a_cronjobs_run_and_a_rerun_start_a_job():

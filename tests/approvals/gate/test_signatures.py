@@ -15,6 +15,7 @@ from interlock.approvals.clusters.job_endings import EndedJob, JobEnding
 from interlock.approvals.gate.decisions import SignedDecision, Signer, parse_unverified_decision
 from interlock.approvals.gate.endings import Ending
 from interlock.approvals.gate.proposal import (
+    CancelledField,
     ChangeRequest,
     End,
     parse_and_verify_proposal,
@@ -47,6 +48,7 @@ from tests.support.gate.policy_values import NOW, PROPOSAL, decision, proposal
 REQUEST = ChangeRequest("scale", {"replicas": 2}, ("ana", "ben"), "load is low", "cli")
 OTHER: dict[str, Any] = {
     "id": "chg-2",
+    "cancels": (CancelledField("chg-0", "chg-0", 1, PROPOSAL.target, "spec.replicas", 0),),
     "action": "drain",
     "args": {"replicas": 3},
     "target": replace(PROPOSAL.target, name="api"),

@@ -475,6 +475,7 @@ def test_an_outcome_names_what_would_undo_it_when_something_was_changed(
     undo = {"action": "scale", "args": {"replicas": 3}, "reason": "as before"}
     assert said == {
         "changed": changed, "verified": verified, "evidence": "cleaned", "inverse": undo if changed else None,
+        "cause": "other",
     }  # fmt: skip
     assert ExecutionResult(changed, verified, Untrusted("raw"), "note").to_outcome_json("")["inverse"] is None
 
