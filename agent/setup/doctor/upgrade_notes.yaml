@@ -413,7 +413,15 @@
     - settings: [approvals.enabled]
       change: A draft that changes an Ingress class, or a custom resource that no rule rates, is high risk. A draft that is open at the upgrade can end as stale, and then writes nothing.
       action: Request open drafts again.
+    - settings: [approvals.enabled]
+      change: A change that did not go back is open until somebody settles it, also an old one. `interlock proposals` lists it, and changes that must still go back.
+      action: Undo each, or run `interlock settle ID --applied --reason TEXT`. In scripts, choose changes with `--state`.
+    - settings: [approvals.enabled]
+      change: The stage `gone` no longer says that this change ended the symptom. `unknown` only says that the symptom could not be measured.
+      action: Check scripts that read `follow_up`.
   details:
+    - An open proposal that would cancel a return ends as stale; request it again. After a restore, request the undos that it lists.
+    - Upgrade the chat and approvals services together. An older release cannot show the changes that this one stores, so go back only with a backup.
     - Reading a local clone needs `git`. The search index is rebuilt at its first use.
     - If Git ignores a chart's `values-ENV.yaml`, track it or name it in `rendering.releases`. It no longer makes an environment by itself.
     - A secretGenerator's files are hidden. A draft can add or replace a whole value that is no secret; make other edits by hand.
