@@ -52,6 +52,8 @@ class Wording(NamedTuple):
     label: str
     phrase: str
     explanation: str = ""
+    short_phrase: str = ""
+    """Replaces a long `phrase` in a headline."""
 
 
 WORDING_BY_STATUS: Mapping[Status, Wording] = {
@@ -79,12 +81,13 @@ WORDING_BY_STATUS: Mapping[Status, Wording] = {
     ),
     "refused": Wording("Refused", "was denied"),
     "denied": Wording("Denied", "was denied"),
-    "expired": Wording("Expired", "expired, and was not made"),
-    "cancelled": Wording("Cancelled", "was cancelled, and was not made"),
+    "expired": Wording("Expired", "expired, and was not made", short_phrase="expired"),
+    "cancelled": Wording("Cancelled", "was cancelled, and was not made", short_phrase="was cancelled"),
     "outdated": Wording(
         "Outdated",
         "was not made, because its preview is outdated",
         "The object is no longer what was previewed.",
+        short_phrase="was not made",
     ),
 }
 STATUS_BY_STATE: Mapping[State, Status] = {
@@ -135,6 +138,10 @@ class ChangeView:
     def phrase(self) -> str:
         """The status as part of a sentence. It names no object and no person."""
         return WORDING_BY_STATUS[self.status].phrase
+
+    @property
+    def short_phrase(self) -> str:
+        return WORDING_BY_STATUS[self.status].short_phrase or self.phrase
 
     @property
     def standing(self) -> str:

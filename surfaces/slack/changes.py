@@ -416,10 +416,8 @@ def _build_recovery_parts(turns: Sequence[Turn]) -> tuple[list[Block], list[Butt
 
 def _describe_state(change: Change, view: ChangeView) -> str:
     """A change that was not made gets fewer words. What became of one that was made has a line of its own."""
-    phrase = get_state_phrase(change.state) if change.state == "SUCCEEDED" else view.phrase
+    phrase = get_state_phrase(change.state) if change.state == "SUCCEEDED" else view.short_phrase
     is_dropped = change.state in ("DENIED", "EXPIRED", "REVOKED", "STALE")
-    if is_dropped:
-        phrase = phrase.partition(",")[0]
     if change.action == "steps" or (change.card and not is_dropped):
         return f"{change.id} {phrase}: {describe_change(change)}"
     return f"{change.id} {phrase}: {view.title} in {_format_place(change)}"

@@ -108,11 +108,7 @@ class EndPlan:
             card = replace(card, differences=remarks, undone_by="requesting the earlier value")
         if self.end is None:
             return card
-        findings = tuple(
-            finding.model_copy(update={"text": _reword_for_end(finding.text)}) for finding in card.findings
-        )
-        warnings = tuple(map(_reword_for_end, card.warnings))
-        card = replace(card, return_differences=return_differences, findings=findings, warnings=warnings)
+        card = replace(card, return_differences=return_differences)
         if self.end.seconds:
             return replace(card, ends_after=_format_duration(self.end.seconds))
         return replace(card, ends_at=format_stored_time(self.end.at))
@@ -345,10 +341,6 @@ def _reject_loss(findings: Sequence[ChangeFinding]) -> None:
 
 def _mark_as_later(finding: ChangeFinding) -> ChangeFinding:
     return finding.model_copy(update={"text": f"At its end: {finding.format_sentence()}"})
-
-
-def _reword_for_end(sentence: str) -> str:
-    return sentence.replace(" until somebody resumes it", " until the change ends")
 
 
 def _format_duration(seconds: int) -> str:

@@ -44,7 +44,7 @@ def check_replicas(change: ClusterChange) -> Iterator[Harm]:
         if not before or not after:
             continue
         if after.get_bool("spec", "suspend") and not before.get_bool("spec", "suspend"):
-            sentence = f"Suspends {name_object(ref)} until somebody resumes it."
+            sentence = f"Suspends {name_object(ref)} until it is resumed."
             if "backup" in f"{ref.kind} {ref.name}".lower():
                 yield Harm("weakened", ref, sentence, "suspend", "review")
             else:

@@ -148,7 +148,7 @@ def test_a_return_that_could_lose_data_or_needs_a_secret_is_refused(gate):
 def test_a_card_shows_the_end_and_a_proposal_names_its_origin(gate):
     request = CLUSTER_REQUESTS["cronjob-suspend"]
     change = gate.request_action(request)
-    card = replace(change.card, warnings=("Suspends it until somebody resumes it.",))
+    card = change.card
     proposal = gate.load_proposal(change)
     assert plan_end(gate, request, "").add_card_lines(card, gate.redactor) == card
     assert plan_end(gate, request, "").add_terms(proposal) == proposal
@@ -156,8 +156,7 @@ def test_a_card_shows_the_end_and_a_proposal_names_its_origin(gate):
     new_card = plan.add_card_lines(card, gate.redactor)
     assert (new_card.ends_after, new_card.ends_at) == ("1 day 2 hours 1 minute 1 second", "")
     assert len(new_card.return_diff) == 1 and "suspend" in new_card.return_diff[0]
-    assert new_card.warnings == ("Suspends it until the change ends.",)
-    assert new_card.findings[0].text.endswith(" until the change ends.")
+    assert new_card.findings[0].text.endswith(" until it is resumed.")
     assert plan_end(gate, request, "7d").add_card_lines(card, gate.redactor).ends_after == "7 days"
     timed_card = plan_end(gate, request, "2026-11-23T13:00:00Z").add_card_lines(card, gate.redactor)
     assert timed_card.ends_at.startswith("2026-11-23T13:00:00")
