@@ -85,7 +85,7 @@ def test_taking_back_growth_stays_routine_after_an_edit_only_within_its_day(gate
     assert gate.executor.execute_change(change.id) == state
 
 
-def test_a_small_change_since_the_approval_adds_up_with_a_change_but_not_with_a_return(gate):
+def test_a_small_change_since_the_approval_adds_up_with_a_change_and_cancels_a_return(gate):
     activate_signed_bundle(gate, dict(STARTING_SWITCHES))
     gate.set_replicas_by_hand("web", 7)
     timed_change = gate.make_until(build_scale("web", 16))
@@ -95,7 +95,7 @@ def test_a_small_change_since_the_approval_adds_up_with_a_change_but_not_with_a_
     gate.run_change(gate.request_action(build_scale("web", 16)))
     assert gate.executor.execute_change(change.id) == "STALE"
     attempt = gate.request_other_end("end-change", timed_change)
-    assert gate.executor.execute_change(attempt.id) == "SUCCEEDED"
+    assert (attempt.state, gate.count_replicas("web")) == ("DENIED", 16)
 
 
 def test_steps_that_were_disabled_after_the_approval_do_not_run(gate):
