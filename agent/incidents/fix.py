@@ -174,9 +174,10 @@ def build_fix_from_changes(changes: Sequence[Change]) -> Fix | None:
     if not changes:
         return None
     requesters = dict.fromkeys(requester for change in changes for requester in change.requesters)
-    return Fix(
-        describe_changes(changes), "change", ", ".join(requesters), tuple(change.id for change in changes)
-    )
+    # The principal stands for the whole text, and the cluster does not record who made a change.
+    has_foreign_changes = any(change.follow_up and change.follow_up.foreign_changes for change in changes)
+    principal = "" if has_foreign_changes else ", ".join(requesters)
+    return Fix(describe_changes(changes), "change", principal, tuple(change.id for change in changes))
 
 
 def has_run_before_recurrence(incident: Incident, change: Change) -> bool:

@@ -54,6 +54,8 @@ def _is_alone_before_end(change: Change) -> bool:
     follow_up = change.follow_up
     if follow_up is None or follow_up.stage not in ("gone", "held") or follow_up.foreign_changes:
         return False
+    if follow_up.first_bad_verdict_at:
+        return False
     return follow_up.symptom_ended_at is None or bool(
         select_changes_before([change], follow_up.symptom_ended_at)
     )

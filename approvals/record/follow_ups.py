@@ -66,6 +66,8 @@ class FollowUp(StrictModel):
     """Whether the last check found no symptom, even if an alert still fires or no second check confirms it."""
     has_failing_workload: bool = Field(default=False, exclude_if=lambda is_failing: not is_failing)
     """Whether the last check found no symptom, but a workload that the change touched and that fails since."""
+    has_firing_alert: bool = Field(default=False, exclude_if=lambda is_firing: not is_firing)
+    """Whether an alert about the fix fired at the last check."""
     request_outcome: RequestOutcome = Field(default="", exclude_if=lambda outcome: not outcome)
     """What was read of the Job or the declared request's run that it started. Its success ends no symptom by itself."""
     ended_jobs: tuple[EndedJob, ...] = Field(default=(), exclude_if=lambda jobs: not jobs)
@@ -93,8 +95,18 @@ class FollowUp(StrictModel):
 
     @property
     def gone_at(self) -> datetime | None:
-        """The time of the verdict that the symptom is gone."""
-        return self.find_stage_time("gone")
+        """The time of the newest verdict that the symptom is gone."""
+        return max((milestone.at for milestone in self.milestones if milestone.stage == "gone"), default=None)
+
+    @property
+    def first_bad_verdict_at(self) -> datetime | None:
+        """The time of the first bad verdict, even if the symptom has ended since."""
+        return self.find_stage_time("not_helped", "unknown")
+
+    @property
+    def is_recovering(self) -> bool:
+        """Whether the last check found no problem at all. Only further checks make that a verdict."""
+        return self.is_last_check_clean and not (self.has_failing_workload or self.has_firing_alert)
 
     @property
     def has_bad_verdict(self) -> bool:
@@ -110,12 +122,10 @@ class FollowUp(StrictModel):
             return ""
         if self.has_failing_workload:
             return "A workload newly fails"
-        if self.is_symptom_gone and self.is_last_check_clean:
-            return "The symptom ended later" if self.stage == "not_helped" else "The symptom is gone"
+        if self.is_last_check_clean:
+            return "An alert fires" if self.has_firing_alert else "The last check finds no symptom"
         if self.stage == "unknown":
             return "The symptom could not be measured"
-        if self.is_last_check_clean:  # An alert still fires, or no second check confirms the end.
-            return "The trouble is not over yet"
         return "The symptom came back" if self.gone_at else "The symptom still shows"
 
     @property

@@ -60,10 +60,9 @@ def describe_setback(change: Change, *, hidden: bool) -> str:
     if setback:
         return f"The change {change.id} {setback}.{_point_to_details(hidden=hidden)}"
     follow_up = change.follow_up
-    has_ended = follow_up and follow_up.is_symptom_gone and follow_up.is_last_check_clean
     # A reply about the outcome tells of work that failed, and then there is no label.
-    if follow_up and follow_up.has_bad_verdict and follow_up.verdict_label and not has_ended:
-        return f"{follow_up.verdict_label} after the change {change.id}.{_point_to_details(hidden=hidden)}"
+    if follow_up and follow_up.has_bad_verdict and follow_up.verdict_label and not follow_up.is_recovering:
+        return f"Follow-up of the change {change.id}: {follow_up.verdict_label.lower()}.{_point_to_details(hidden=hidden)}"
     return ""
 
 

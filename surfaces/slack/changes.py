@@ -24,7 +24,13 @@ from interlock.agent.answers.turns import Turn
 from interlock.agent.changes.advice.model import Advice
 from interlock.agent.changes.advice.stored import load_advice
 from interlock.agent.changes.follow_up.present_state import load_present_state
-from interlock.agent.changes.follow_up.report import LESSON, SECOND_LOOK, build_turn_key, list_follow_up_turns
+from interlock.agent.changes.follow_up.report import (
+    LESSON,
+    SECOND_LOOK,
+    build_turn_key,
+    list_follow_up_turns,
+    list_report_keys,
+)
 from interlock.agent.incidents.settings import AlertsSettings
 from interlock.agent.runtime import Runtime
 from interlock.agent.team.notes.about_change import list_notes_about_change
@@ -88,7 +94,6 @@ from interlock.surfaces.slack.rich_text import Block
 OPEN_PAGE_ACTION = "open"
 HIDDEN_DETAILS_NOTICE = "What exactly it would do is on the page: not everybody in this channel may see it."
 _MAX_NOTIFICATION_LENGTH = 1_000
-_GOOD_NEWS_OCCASIONS = ("gone", LESSON)
 _HEADLINE_BY_STAGE: Mapping[Stage | None, str] = {
     "opened": "Waits for a merge",
     "merged": "Merged",
@@ -198,7 +203,7 @@ class SlackChangeNotifier:
         if readers and is_visible:
             change = self._client.select_shared_view(change, readers)
         turns = [] if has_joined else self._list_visible_turns(change, readers)
-        good_news_keys = {build_turn_key(change.id, occasion) for occasion in _GOOD_NEWS_OCCASIONS}
+        good_news_keys = {*list_report_keys(change.id, "gone"), build_turn_key(change.id, LESSON)}
         advice = load_advice(self._runtime, readers or (), change) if is_visible else None
         content = build_change_message(
             change,
@@ -265,7 +270,10 @@ class SlackChangeNotifier:
                 content = build_answer_message(self._runtime, turn)
                 self._poster.post_content_once(thread, content, key=key)
         if not turns and (text := describe_setback(change, hidden=hidden)):
-            self._post_reply(thread, text, f"setback:{change.id}:{change.state}{key_suffix}")
+            # Each return of the symptom gets a reply of its own.
+            gone_at = change.follow_up.gone_at if change.follow_up and change.state == "SUCCEEDED" else None
+            occasion = f"{change.state}:{gone_at.timestamp():.0f}" if gone_at else change.state
+            self._post_reply(thread, text, f"setback:{change.id}:{occasion}{key_suffix}")
 
     def _post_outcome(self, thread: Thread, change: Change, text: str, key: str) -> None:
         """Mention the person who asked, in the thread in which they did."""

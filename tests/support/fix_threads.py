@@ -84,6 +84,7 @@ class Thread:
     clock: FollowUpClock
     symptom: SymptomToEnd | None = None
     query: str = SYMPTOM["query"]
+    traffic: str = ""
 
     def request(self, request: Request, conversation: str = "cv_1") -> str:
         action, args = request
@@ -96,7 +97,7 @@ class Thread:
         )
         baseline = SymptomSample(at=self.clock.now, value=BROKEN)
         measured = MeasuredSymptom(
-            probe=SymptomProbe(**SYMPTOM | {"query": self.query}),
+            probe=SymptomProbe(**SYMPTOM | {"query": self.query, "traffic": self.traffic}),
             cluster="toy",
             window_seconds=60,
             baseline=baseline,

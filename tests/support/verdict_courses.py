@@ -24,6 +24,7 @@ class MetricStore(Shop):
 
     courses: list = field(default_factory=list)
     failing_path: str = ""
+    request_rates: dict = field(default_factory=dict)
 
     def answer_query(self, request):
         fields = request.query | request.form
@@ -38,6 +39,8 @@ class MetricStore(Shop):
             for labels, course in self.courses
             if "orders_waiting" in query and ('deployment="web"' not in query or labels == WEB)
         ]
+        if query == "request_rate":
+            series = [({}, lambda at: find_value(self.request_rates, at))]
         return build_series_reply(
             request, series, min(float(fields.get("time", "inf")), self.clock.now.timestamp())
         )

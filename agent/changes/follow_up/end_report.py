@@ -1,4 +1,4 @@
-"""Completes the sentence of a new verdict: when the symptom ended, whether it had before, and what changed near that end."""
+"""Completes the sentence of a new verdict: when the symptom ended, whether it had before, and what changed near it."""
 
 from __future__ import annotations
 
@@ -23,13 +23,15 @@ def add_end_report(
     # The time at which a merge was deployed is only an estimate.
     if end.at < reader.written_at - CLOCK_TOLERANCE and not progress.find_stage_time("synced"):
         end_sentence += ", before this change was made"
-    earlier_ends = reader.history.describe_earlier_ends(end.at) if reader.history else ""
-    # An incident names only what changed while its symptom showed, and so not the release that brought it.
-    first_seen_at = reader.measured.baseline.at if reader.measured else reader.symptom.seen_at
+    earlier_ends = reader.describe_earlier_ends(end.at)
+    # An incident leaves out only what is known to precede its symptom, such as the release that brought it.
+    onset = None
+    if reader.history and reader.measured:
+        onset = reader.history.find_onset(reader.measured.baseline.at)
     foreign_changes = [
         entry.text
         for entry in near_changes.changes
-        if entry.change is None and (first_seen_at or entry.at) <= entry.at <= end.at
+        if entry.change is None and (onset or entry.at) <= entry.at <= end.at
     ]
     progress = progress.model_copy(
         update={"symptom_ended_at": end.at, "foreign_changes": tuple(foreign_changes[-_MAX_STORED_CHANGES:])}
@@ -41,11 +43,12 @@ def add_end_report(
 
 def add_earlier_ends(progress: Progress, reader: SymptomReader) -> Progress:
     """Complete the newest milestone, whatever it says. A symptom that comes and goes matters for every verdict."""
-    if reader.history is None:
-        return progress
-    return _add_sentences(
-        progress, reader.history.describe_earlier_ends(progress.symptom_ended_at or reader.now)
-    )
+    return _add_sentences(progress, reader.describe_earlier_ends(progress.symptom_ended_at or reader.now))
+
+
+def add_relapse_report(progress: Progress, near_changes: NearChanges) -> Progress:
+    """Complete the newest milestone, which says that the symptom came back."""
+    return _add_sentences(progress, near_changes.format_sentences())
 
 
 def _add_sentences(progress: Progress, *sentences: str) -> Progress:

@@ -69,7 +69,7 @@ _DECISION_POLL_INTERVAL, _SYMPTOM_POLL_INTERVAL, _MAX_POLL_INTERVAL = (
     timedelta(minutes=2),
 )
 _WATCH_AFTER_BAD_VERDICT = timedelta(hours=2)
-"""In this time, a recovery is still reported, and withdraws the suggested undo."""
+"""An end within this time of the first bad verdict is still reported and watched."""
 
 
 class ApproverNotifier(Protocol):
@@ -404,9 +404,10 @@ def _describe_write(change: Change) -> str:
 def _has_follow_up_ended(progress: Progress, now: datetime) -> bool:
     if not progress.has_bad_verdict:
         return progress.stage in ("closed", "held")
-    if progress.is_symptom_gone or not progress.judged_since:
+    if not progress.judged_since:
         return True
-    return now - progress.milestones[-1].at > _WATCH_AFTER_BAD_VERDICT
+    is_overdue = now - (progress.first_bad_verdict_at or now) > _WATCH_AFTER_BAD_VERDICT
+    return is_overdue and not progress.is_recovering
 
 
 def _compute_execution_pause(change: Change, now: datetime) -> timedelta:

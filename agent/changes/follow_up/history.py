@@ -16,7 +16,9 @@ from interlock.agent.changes.follow_up.series import (
     list_worst_samples,
     query_range,
 )
+from interlock.agent.changes.follow_up.traffic import TrafficReader
 from interlock.approvals.record.symptoms import MeasuredSymptom, SymptomProbe, SymptomSample
+from interlock.core.errors import suppress_read_errors
 from interlock.core.evidence.model import Evidence
 from interlock.core.text.wording import format_time_of_day
 from interlock.tools.registry import ToolRunner
@@ -24,6 +26,9 @@ from interlock.tools.sources.metrics.report import MetricReport
 
 HISTORY_DURATION = timedelta(hours=6)
 _STEP = timedelta(seconds=15)
+_MAX_COUNTED_ENDS = 10
+"""Each end costs reads of its requests."""
+_UNREAD_TEXT = "I could not read whether it had ended before."
 
 
 @dataclass(frozen=True)
@@ -35,28 +40,54 @@ class SymptomHistory:
     evidence: Evidence | None = None
     is_unread: bool = False
 
-    def describe_earlier_ends(self, before: datetime) -> str:
+    def describe_earlier_ends(self, before: datetime, traffic: TrafficReader) -> str:
         """Say how often the symptom had ended and come back before a moment, or return ''."""
         if self.is_unread:
-            return "I could not read whether it had ended before."
-        end_times = self._list_end_times(before)
-        if not end_times:
-            return ""
-        last_time = format_time_of_day(end_times[-1], before)
-        if len(end_times) == 1:
-            return f"It had also ended at {last_time}, and came back."
-        first_time = format_time_of_day(self.samples[0].at, before)
-        return f"It had also ended {len(end_times)} times since {first_time}, last at {last_time}, and came back."
-
-    def _list_end_times(self, before: datetime) -> list[datetime]:
-        """Return the start of each healthy minute that lies between two unhealthy values."""
+            return _UNREAD_TEXT
+        # Only a pause between two unhealthy values is an end that did not last.
         samples = [sample for sample in self.samples if sample.at < before]
-        runs = [list(run) for _, run in groupby(samples, self._is_healthy)]
-        healthy_runs = [run for run in runs[1:-1] if self._is_healthy(run[0])]
-        return [run[0].at for run in healthy_runs if run[-1].at - run[0].at >= SETTLING_TIME]
+        pauses = [
+            (start, end)
+            for start, end in self._list_healthy_periods(samples)
+            if samples[0].at < start and end < samples[-1].at
+        ]
+        if not pauses:
+            return ""
+        since = pauses[-_MAX_COUNTED_ENDS][0] if len(pauses) > _MAX_COUNTED_ENDS else samples[0].at
+        with suppress_read_errors():
+            end_times = [
+                start for start, end in pauses if start >= since and _had_requests(traffic, start, end)
+            ]
+            return _format_end_times(end_times, since=since, now=before)
+        return _UNREAD_TEXT
+
+    def find_onset(self, seen_at: datetime) -> datetime | None:
+        """Return the end of the last healthy minute before the symptom was seen, or None if none is known."""
+        periods = self._list_healthy_periods([sample for sample in self.samples if sample.at < seen_at])
+        return max((end for _, end in periods), default=None)
+
+    def _list_healthy_periods(self, samples: Sequence[SymptomSample]) -> list[tuple[datetime, datetime]]:
+        """Return the start and the end of each stretch that is healthy for at least a minute."""
+        runs = [list(run) for is_healthy, run in groupby(samples, self._is_healthy) if is_healthy]
+        return [(run[0].at, run[-1].at) for run in runs if run[-1].at - run[0].at >= SETTLING_TIME]
 
     def _is_healthy(self, sample: SymptomSample) -> bool:
         return not self.probe.compute_excess(sample.value)
+
+
+def _had_requests(traffic: TrafficReader, start: datetime, end: datetime) -> bool:
+    """Read the first half of a pause, because requests return before their errors show."""
+    return traffic.has_enough_requests(since=start, now=start + max((end - start) / 2, SETTLING_TIME))
+
+
+def _format_end_times(end_times: Sequence[datetime], *, since: datetime, now: datetime) -> str:
+    if not end_times:
+        return ""
+    last_time = format_time_of_day(end_times[-1], now)
+    if len(end_times) == 1:
+        return f"It had also ended at {last_time}, and came back."
+    first_time = format_time_of_day(since, now)
+    return f"It had also ended {len(end_times)} times since {first_time}, last at {last_time}, and came back."
 
 
 def read_history(tool_runner: ToolRunner, symptom: MeasuredSymptom, series: SymptomSeries) -> SymptomHistory:

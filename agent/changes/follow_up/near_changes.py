@@ -1,4 +1,4 @@
-"""Lists the changes near the end of a symptom, ours and those of others. It does not say which one ended it.
+"""Lists the changes near the end or the return of a symptom, ours and those of others. It names no cause.
 
 It lists all changes in the namespaces of the change and the symptom. Elsewhere, it lists those of what they need.
 The text is for all who may read the change, so it names no Secret and no object of another namespace.
@@ -42,17 +42,19 @@ CLOCK_TOLERANCE = timedelta(seconds=2)
 _LEAD_TIME = timedelta(minutes=5)
 _TIME_AFTER_END = timedelta(minutes=1)
 _MAX_OWN_CHANGES = 200
-_MAX_LISTED_CHANGES = 20
+_MAX_LISTED_CHANGES = 8
+_SCOPE_TEXT = "For the changes of others, I read each object's last edit, but no nodes."
 _READER_WITHOUT_GROUPS = Principal("follow-up:reader")
 
 
 @dataclass(frozen=True)
 class NearChange:
-    """One entry of the list. `change` is set if Interlock made it."""
+    """One entry of the list. `change` is set if Interlock made it. `is_judged` marks the verdict's own change."""
 
     at: datetime
     name: str
     change: Change | None = None
+    is_judged: bool = False
 
     @property
     def text(self) -> str:
@@ -70,13 +72,17 @@ class NearChanges:
 
     def format_sentences(self) -> str:
         period = f"from {self.start:%H:%M:%S} to {self.end:%H:%M:%S} UTC"
-        texts = list(dict.fromkeys(change.text for change in self.changes))
-        if not texts:
-            return self.gap or f"I found no change {period}."
-        left_out_count = len(texts) - _MAX_LISTED_CHANGES
-        if left_out_count > 0:
-            texts[:left_out_count] = [f"{left_out_count} earlier"]
-        return f"Changes that I found {period}: {format_name_list(texts, len(texts))}. {self.gap}".strip()
+        changes = list({change.text: change for change in self.changes}.values())
+        if not changes:
+            return self.gap or f"I found no change {period}. {_SCOPE_TEXT}"
+        # A long list keeps this change, then Interlock's others, then the newest.
+        ranking = sorted(changes, key=lambda change: (change.is_judged, bool(change.change), change.at))
+        texts = [change.text for change in changes if change in ranking[-_MAX_LISTED_CHANGES:]]
+        if left_out_count := len(changes) - len(texts):
+            texts.append(f"{left_out_count} more")
+        return (
+            f"Changes that I found {period}: {format_name_list(texts, len(texts))}. {self.gap or _SCOPE_TEXT}"
+        )
 
 
 @dataclass(frozen=True)
@@ -89,10 +95,13 @@ class NearChangeFinder:
     tool_runner: ToolRunner
     reader: SymptomReader
 
-    def find_changes(self) -> NearChanges:
+    def find_changes_near_end(self) -> NearChanges:
         """Begin shortly before the change, because one that acts slowly is made long before the end."""
         start = min(self.reader.end.at, self.reader.written_at) - _LEAD_TIME
         end = min(self.reader.end.at + _TIME_AFTER_END, self.reader.now)
+        return self.find_changes(start, end)
+
+    def find_changes(self, start: datetime, end: datetime) -> NearChanges:
         with capture_gaps() as gap_log:
             needs = self._read_needs()
             cluster_changes, is_whole = self._read_cluster_changes(needs or (), start)
@@ -190,7 +199,8 @@ class NearChangeFinder:
 
     def _iter_own_changes(self, needs: Sequence[ObjectRef]) -> Iterator[NearChange]:
         change = self.reader.change
-        yield NearChange(self.reader.progress.changed_at or self.reader.written_at, "this change", change)
+        changed_at = self.reader.progress.changed_at or self.reader.written_at
+        yield NearChange(changed_at, "this change", change, is_judged=True)
         for other in self.client.list_visible_changes(self.requester, limit=_MAX_OWN_CHANGES):
             made_at = find_made_time(other)
             if made_at is None or other.id == change.id or other.action == KEEP_ACTION:

@@ -46,10 +46,12 @@ def evaluate_change_outcome(
     `recovery_text` describes the state in which the symptom is gone. `timeouts` limits how long to wait.
     """
     progress = _record_observation(progress, observation, other_problem)
-    if progress.has_bad_verdict:
-        return _record_check_after_verdict(progress, observation, other_problem, now)
     if observation.state == "gone" and not other_problem:
         return _record_healthy_check(progress, recovery_text, timeouts.watch_period, now)
+    if progress.stage == "unknown" and observation.state in ("there", "better"):
+        return _record_bad_verdict(progress, _describe_status(observation, other_problem), now)
+    if progress.has_bad_verdict:
+        return progress.copy_with_waiting_text("")
     deadline = (progress.judged_since or now) + timeouts.grace_period
     gone_at = progress.gone_at
     if observation.is_early and not gone_at and now < deadline + _MAX_CONFIRMATION_TIME:
@@ -72,7 +74,7 @@ def record_return(progress: Progress, now: datetime) -> Progress:
     if progress.stage == "gone":
         return progress.copy_with_milestone("gone", now, "The change went back, so I stopped watching.")
     if progress.has_bad_verdict:
-        return progress
+        return progress.copy_with_waiting_text("")
     text = "The symptom was not measured to its end: the change went back first."
     return progress.copy_with_milestone("unknown", now, text)
 
@@ -118,20 +120,6 @@ def _record_bad_verdict(progress: Progress, status_text: str, now: datetime) -> 
     return progress.copy_with_milestone("not_helped", now, f"{opening}: {status_text}.")
 
 
-def _record_check_after_verdict(
-    progress: Progress, observation: SymptomObservation, other_problem: str, now: datetime
-) -> Progress:
-    """The stage tells how the symptom stood at the deadline, so a later end leaves it as it is."""
-    if progress.stage == "unknown" and observation.state in ("there", "better"):
-        return _record_bad_verdict(progress, _describe_status(observation, other_problem), now)
-    if observation.state != "gone" or other_problem:
-        return progress
-    if progress.clean_since is None:
-        return progress.model_copy(update={"clean_since": now})
-    progress = progress.copy_with_milestone(progress.stage or "unknown", now, "The symptom is gone now.")
-    return progress.model_copy(update={"is_symptom_gone": True})
-
-
 def _record_observation(progress: Progress, observation: SymptomObservation, other_problem: str) -> Progress:
     updates: dict[str, object] = {
         "last_state": observation.state,
@@ -152,13 +140,19 @@ def _record_healthy_check(
     """Return the progress after a check that found no problem.
 
     The symptom counts as gone only after two such checks in a row, because a crashing pod looks healthy for a
-    moment after each start.
+    moment after each start. One that was gone before must stay away for a whole watch period first, so that a
+    symptom that comes and goes does not get a verdict each time.
     """
-    gone_at = progress.gone_at
-    if gone_at is None and progress.clean_since is None:
-        first_check_progress = progress.copy_with_waiting_text(_FIRST_CHECK_TEXT)
-        return first_check_progress.model_copy(update={"clean_since": now})
+    gone_at = None if progress.has_bad_verdict else progress.gone_at
     if gone_at is None:
+        if progress.clean_since is None:
+            first_check_progress = progress.copy_with_waiting_text(_FIRST_CHECK_TEXT)
+            return first_check_progress.model_copy(update={"clean_since": now})
+        confirmation_time = progress.clean_since + watch_period
+        if progress.gone_at and now < confirmation_time:
+            return progress.copy_with_waiting_text(
+                f"I call it gone again if no check finds it until {format_time_of_day(confirmation_time, now)}."
+            )
         progress = progress.copy_with_milestone("gone", now, f"The symptom is gone: {recovery_text}.")
         gone_at = now
     clean_since = progress.clean_since or now

@@ -42,6 +42,8 @@ JOB_LOG = "job-log"
 LESSON = "lesson"
 TURN_KEY_PREFIX = "follow:"
 _MAX_CHART_STEPS = 360
+_MAX_REPORTS_OF_STAGE = 3
+"""A symptom that comes and goes reaches a stage again and again. The change itself shows every verdict."""
 
 
 class ReportServices(VisibilityServices, HasStore, HasApprovals, HasConversations, Protocol):
@@ -69,18 +71,26 @@ def build_turn_key(change_id: str, occasion: str) -> str:
     return f"{TURN_KEY_PREFIX}{change_id}:{occasion}"
 
 
+def list_report_keys(change_id: str, stage: str) -> list[str]:
+    """Return the keys of the first, second and later reports of a stage."""
+    repeats = [f"{stage}-{number}" for number in range(2, _MAX_REPORTS_OF_STAGE + 1)]
+    return [build_turn_key(change_id, occasion) for occasion in (stage, *repeats)]
+
+
 def list_follow_up_turns(runtime: HasConversations, change_id: str) -> list[Turn]:
     """Return a Job's log, the reports, the second investigation and the proposed note of a change, oldest first."""
-    keys = [
-        build_turn_key(change_id, occasion) for occasion in (JOB_LOG, *REPORTED_STAGES, SECOND_LOOK, LESSON)
-    ]
-    return [turn for key in keys if (turn := runtime.conversations.find_turn_by_delivery_key(key))]
+    keys = [build_turn_key(change_id, occasion) for occasion in (JOB_LOG, SECOND_LOOK, LESSON)]
+    keys += [key for stage in REPORTED_STAGES for key in list_report_keys(change_id, stage)]
+    turns = [turn for key in keys if (turn := runtime.conversations.find_turn_by_delivery_key(key))]
+    return sorted(turns, key=lambda turn: turn.number)
 
 
 def store_recovery_report(runtime: ReportServices, requester: Principal, report: RecoveryReport) -> None:
     """Add the report to the change's conversation, once."""
     change = report.change
-    key = build_turn_key(change.id, report.progress.stage or "")
+    *earlier_stages, stage = [milestone.stage for milestone in report.progress.milestones]
+    keys = list_report_keys(change.id, stage)
+    key = keys[min(earlier_stages.count(stage), len(keys) - 1)]
     if not change.conversation or runtime.conversations.find_turn_by_delivery_key(key):
         return
     comparison = f"{capitalize_sentence(_compare_values(report))} {report.request_count}"
@@ -131,9 +141,8 @@ def store_recovery_report(runtime: ReportServices, requester: Principal, report:
 def _compare_values(report: RecoveryReport) -> str:
     if report.series:
         is_merge = report.progress.find_stage_time("synced") is not None
-        course = report.series.describe_course(
-            is_gone=report.progress.is_last_check_clean, is_write_estimated=is_merge
-        )
+        ended_at = report.progress.symptom_ended_at if report.progress.stage == "gone" else None
+        course = report.series.describe_course(ended_at=ended_at, is_write_estimated=is_merge)
         has_vanished = report.series.find_sample(report.progress.milestones[-1].at) is None
         return f"{course}, and no value since." if has_vanished else f"{course}."
     probe = report.symptom.probe

@@ -6,7 +6,7 @@ The values lie on a grid that begins at the write, so every check finds the same
 from __future__ import annotations
 
 from collections.abc import Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from datetime import UTC, datetime, timedelta
 from functools import cached_property
 from itertools import groupby, pairwise
@@ -76,6 +76,11 @@ class SymptomSeries:
                 return first
         return None
 
+    def drop_samples_before(self, moment: datetime) -> SymptomSeries:
+        """Return the series as if the write had been at a moment, to watch an end that came after a bad verdict."""
+        samples = [sample for sample in self.samples if sample.at >= moment]
+        return replace(self, samples=samples, written_at=moment)
+
     def is_healthy_at(self, moment: datetime) -> bool:
         """Return whether the minute up to a moment was healthy. Anything shorter may be a single scrape."""
         for first, last in self._healthy_runs:
@@ -122,14 +127,14 @@ class SymptomSeries:
                 return SymptomObservation("unread", f"{title} had no data for {format_duration(gap)}")
         return SymptomObservation("gone", method="measurement")
 
-    def describe_course(self, *, is_gone: bool, is_write_estimated: bool) -> str:
-        """Describe the series: `waiting jobs: 670 before, 1 after 20 seconds (healthy is at most 50)`."""
+    def describe_course(self, *, ended_at: datetime | None, is_write_estimated: bool) -> str:
+        """Describe the series: `waiting jobs: 670 before, 1 after 20 seconds (healthy is at most 50)`.
+
+        The second value is that at the symptom's end, or else the newest.
+        """
         after = self.samples[-1]
-        if is_gone and self.recovery and self.recovery.at > self.written_at:
-            after = self.recovery
-        elif not is_gone:
-            later_samples = (sample for sample in reversed(self.samples) if sample.at > self.written_at)
-            after = next(filter(self._compute_excess, later_samples), after)
+        if ended_at and ended_at > self.written_at:
+            after = next((sample for sample in self.samples if sample.at >= ended_at), after)
         value_before = format_probe_value(self.probe, self.before.value) if self.before else "no value"
         value_after = format_probe_value(self.probe, after.value)
         delay = format_duration(after.at - self.written_at)

@@ -13,7 +13,7 @@ from typing import TYPE_CHECKING
 from interlock.agent.changes.follow_up.history import SymptomHistory, read_history
 from interlock.agent.changes.follow_up.made_changes import list_targets
 from interlock.agent.changes.follow_up.presence import get_last_seen_time
-from interlock.agent.changes.follow_up.series import SymptomSeries, read_series
+from interlock.agent.changes.follow_up.series import SETTLING_TIME, SymptomSeries, read_series
 from interlock.agent.changes.follow_up.symptom import SymptomObservation, list_symptom_objects
 from interlock.agent.changes.follow_up.symptom_end import SymptomEnd, date_recovery, measure_symptom_end
 from interlock.agent.changes.follow_up.traffic import TrafficReader
@@ -101,6 +101,11 @@ class SymptomReader:
         has_outlasted_alert = recovery and self.progress.seen_at and self.progress.seen_at > recovery.at
         return None if has_outlasted_alert else recovery
 
+    def describe_earlier_ends(self, before: datetime) -> str:
+        if self.history is None or self.traffic is None:
+            return ""
+        return self.history.describe_earlier_ends(before, self.traffic)
+
     def confirm_by_series(self, observation: SymptomObservation) -> SymptomObservation:
         """Correct a check that finds no symptom by what its series and its traffic show since the write."""
         observation = self._confirm_by_course(observation)
@@ -122,7 +127,12 @@ class SymptomReader:
             if (has_value and self.series.present_recovery) or not (has_value or self.symptom.measured):
                 return observation
             return SymptomObservation("unread", f"“{title}” was not healthy in the last minute")
-        confirmation = self.series.confirm_recovery(self.deadline, self.timeouts, self.now)
+        watched_series = self.series
+        deadline = self.deadline
+        if self.progress.first_bad_verdict_at and self.progress.gone_at:
+            deadline = self.progress.gone_at
+            watched_series = self.series.drop_samples_before(deadline - SETTLING_TIME)
+        confirmation = watched_series.confirm_recovery(deadline, self.timeouts, self.now)
         # Many alerts have no series once they end, such as those about a crashing pod. The diagnosis then decides.
         is_settling = confirmation.is_early and not self.series.shows_symptom(self.series.samples[-1])
         return confirmation if self.symptom.measured or is_settling else observation

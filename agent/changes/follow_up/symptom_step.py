@@ -7,11 +7,11 @@ from datetime import datetime, timedelta
 from functools import cached_property
 from typing import TYPE_CHECKING
 
-from interlock.agent.changes.follow_up.end_report import add_earlier_ends, add_end_report
+from interlock.agent.changes.follow_up.end_report import add_earlier_ends, add_end_report, add_relapse_report
 from interlock.agent.changes.follow_up.incident_link import describe_firing_alert
 from interlock.agent.changes.follow_up.lesson import propose_note_about_changes
 from interlock.agent.changes.follow_up.made_changes import list_targets
-from interlock.agent.changes.follow_up.near_changes import NearChangeFinder, NearChanges
+from interlock.agent.changes.follow_up.near_changes import NearChangeFinder
 from interlock.agent.changes.follow_up.outcome import (
     SymptomTimeouts,
     evaluate_change_outcome,
@@ -72,6 +72,11 @@ class SymptomStep:
         progress = self._evaluate_observation(reader, observation)
         if progress.stage != previous_stage and progress.stage in REPORTED_STAGES:
             self._report_values(reader, progress, sample_evidence)
+        # This follows the report, because a turn cannot mask the changes that one of its readers may not see.
+        is_new_setback = progress.stage == "not_helped" and previous_stage != "not_helped"
+        if is_new_setback and progress.symptom_ended_at and not progress.is_last_check_clean:
+            near_changes = self._build_change_finder(reader).find_changes(progress.symptom_ended_at, self.now)
+            progress = add_relapse_report(progress, near_changes)
         if progress.stage == "held":
             change = replace(self.change, follow_up=progress.to_follow_up())
             recovery_text = self._describe_recovery(observation)
@@ -147,19 +152,24 @@ class SymptomStep:
                 observation = workload_check
             else:
                 caveats.append(workload_check.description)
-        progress = progress.model_copy(update={"has_failing_workload": has_failing_workload})
+        progress = progress.model_copy(
+            update={"has_failing_workload": has_failing_workload, "has_firing_alert": bool(firing_alert)}
+        )
         awaits_verdict = not (progress.gone_at or progress.has_bad_verdict)
         if awaits_verdict and observation.state == "there" and self._has_missed_recovery(reader):
             progress = record_missed_recovery(progress, self.now)
-            progress = add_end_report(progress, reader, self._find_near_changes(reader))
+            progress = add_end_report(
+                progress, reader, self._build_change_finder(reader).find_changes_near_end()
+            )
         recovery_text = self._describe_recovery(observation)
         new_progress = evaluate_change_outcome(
             progress, observation, other_problem, recovery_text, reader.timeouts, self.now
         )
         if len(new_progress.milestones) == len(progress.milestones):
             return new_progress
-        if new_progress.is_symptom_gone and not progress.is_symptom_gone and progress.stage != "gone":
-            return add_end_report(new_progress, reader, self._find_near_changes(reader), *caveats)
+        if new_progress.gone_at != progress.gone_at:
+            near_changes = self._build_change_finder(reader).find_changes_near_end()
+            return add_end_report(new_progress, reader, near_changes, *caveats)
         return add_earlier_ends(new_progress, reader)
 
     def _has_missed_recovery(self, reader: SymptomReader) -> bool:
@@ -178,11 +188,10 @@ class SymptomStep:
             check_touched_workloads(tool_runner, self.change, settings),
         ]
 
-    def _find_near_changes(self, reader: SymptomReader) -> NearChanges:
-        finder = NearChangeFinder(
+    def _build_change_finder(self, reader: SymptomReader) -> NearChangeFinder:
+        return NearChangeFinder(
             self.client, self._follow_ups, self.requester, self._change_tool_runner, reader
         )
-        return finder.find_changes()
 
     def _report_values(
         self, reader: SymptomReader, progress: Progress, sample_evidence: Evidence | None

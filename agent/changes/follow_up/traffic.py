@@ -34,11 +34,15 @@ class TrafficReader:
     def describe_missing_traffic(self, *, since: datetime, now: datetime) -> str:
         """Return '' if enough requests have arrived since a moment."""
         with suppress_read_errors():
-            rates = self._iter_request_rates(max(now - since, SETTLING_TIME), now)
-            if any(after < before * _MIN_REMAINING_SHARE for before, after in rates):
-                return f"hardly any requests arrive, so “{self.symptom.probe.title}” shows nothing"
-            return ""
+            if self.has_enough_requests(since=since, now=now):
+                return ""
+            return f"hardly any requests arrive, so “{self.symptom.probe.title}” shows nothing"
         return "the number of requests could not be read"
+
+    def has_enough_requests(self, *, since: datetime, now: datetime) -> bool:
+        """Raises an InterlockError if the requests cannot be read."""
+        rates = self._iter_request_rates(max(now - since, SETTLING_TIME), now)
+        return not any(after < before * _MIN_REMAINING_SHARE for before, after in rates)
 
     def describe_request_count(self, *, since: datetime, now: datetime) -> str:
         """Say how many requests have arrived since a moment. The count is a value of the source, for its readers alone."""
@@ -57,7 +61,7 @@ class TrafficReader:
                 seconds = max(now - since, timedelta(seconds=1)).total_seconds()
                 count = self._read_rate(counter, timedelta(seconds=seconds), now) * seconds
                 return f"Requests {period}: about {count:,.0f}, by {name or 'its counter'}."
-            return "It has no count of requests."
+            return "I have no count of requests for this symptom."
         return "I could not count the requests."
 
     def _iter_request_rates(self, period: timedelta, now: datetime) -> Iterator[tuple[float, float]]:

@@ -48,6 +48,7 @@ class StatementChecker:
             if end := _END.search(milestone.text):
                 ended_at = self._parse_time(end[2])
                 yield from self._check_end(end, milestone.at)
+            if end or milestone.text.startswith("The symptom came back"):
                 yield from self._check_changes(milestone.text)
             yield self._check_state(milestone, ended_at)
             yield self._check_earlier_ends(milestone.text, ended_at or milestone.at)

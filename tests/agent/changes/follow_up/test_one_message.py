@@ -129,7 +129,7 @@ def test_a_channel_that_may_not_see_a_change_hears_only_that_the_symptom_still_s
     change = thread.request_fix()
     follow_up = Progress().copy_with_milestone("not_helped", SystemClock().now(), "web still crashes")
     reply = describe_setback(replace(change, state="SUCCEEDED", follow_up=follow_up), hidden=True)
-    assert reply == f"The symptom still shows after the change {change.id}. Its page says more."
+    assert reply == f"Follow-up of the change {change.id}: the symptom still shows. Its page says more."
 
 
 @pytest.mark.parametrize("has_thread", [True, False])

@@ -93,7 +93,7 @@ def test_the_symptom_of_a_failed_rollback_is_measured_too(
 
 
 @pytest.mark.parametrize("backlog", [HEALTHY, None], ids=["ended", "unread"])
-def test_a_later_end_is_reported_and_leaves_the_stage(open_thread: OpenThread, backlog: float | None) -> None:
+def test_a_later_end_is_reported_like_any_other(open_thread: OpenThread, backlog: float | None) -> None:
     thread = open_thread(build_cluster())
     edit_id = thread.execute(EDIT_SETTINGS)
     thread.wait(BROKEN, 12)
@@ -102,8 +102,8 @@ def test_a_later_end_is_reported_and_leaves_the_stage(open_thread: OpenThread, b
     thread.execute(RESTART)
     thread.wait(HEALTHY, 2, 2)
     edit = thread.read(edit_id)
-    assert edit.follow_up.stage == "not_helped"
-    assert get_last_text(edit).startswith("The symptom is gone now. It ended ")
+    assert list_stages(edit) == ["applied", "not_helped", "gone"]
+    assert get_last_text(edit).startswith("The symptom is gone: ")
     assert not edit.should_offer_undo
     assert set(edit.to_json()["follow_up"]) == {"milestones", "waiting"}
 

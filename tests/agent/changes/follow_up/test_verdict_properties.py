@@ -131,10 +131,10 @@ def test_a_symptom_that_outlasts_the_deadline_is_reported_while_another_request_
 
     write_change(thread, edit_id, second=900)
     restart = run_checks(thread, restart.id, 905, 1020, 1150)
-    assert restart.follow_up.stage == "not_helped"
+    assert list_stages(restart) == ["applied", "not_helped", "gone"]
     assert f"It ended at {convert_to_time(920):%H:%M:%S} UTC." in get_last_text(restart)
     assert edit_id in get_last_text(restart)
-    assert build_change_message(restart, "")["text"].startswith("The symptom ended later")
+    assert build_change_message(restart, "")["text"].startswith("The symptom is gone")
 
 
 def test_an_edit_two_minutes_before_a_rollback_is_listed_beside_it(open_thread):
@@ -147,8 +147,11 @@ def test_an_edit_two_minutes_before_a_rollback_is_listed_beside_it(open_thread):
     ) in get_last_text(change)
 
 
-def test_an_incident_names_all_that_changed_before_it_ended(open_thread):
-    cluster = build_cluster().settings("routes", "shop", {"URL": "b"}, edit_age=compute_age(-1))
+@pytest.mark.parametrize("edit_second", [-60, -150], ids=["after the offer", "before the offer"])
+def test_an_incident_names_all_that_changed_before_it_ended_and_nobody_for_the_edit_of_another(
+    open_thread, edit_second
+):
+    cluster = build_cluster().settings("routes", "shop", {"URL": "b"}, edit_age=compute_age(edit_second / 60))
     thread = open_course(open_thread, ({}, RECOVERY), cluster=cluster)
     incident = open_incident(thread)
     edit_id = thread.request(EDIT_SETTINGS)
@@ -158,6 +161,28 @@ def test_an_incident_names_all_that_changed_before_it_ended(open_thread):
     assert sorted(fix.change_ids) == sorted([edit_id, restart.id])
     assert describe_fix(fix.to_json()).startswith("changed before it ended: ")
     assert fix.text.count("the edit of ConfigMap routes") == 1
+    assert fix.principal == ""
+
+
+def test_an_incident_leaves_out_what_changed_before_its_symptom_began(open_thread):
+    cluster = build_cluster().settings("routes", "shop", {"URL": "b"}, edit_age=compute_age(-4))
+    thread = open_course(open_thread, ({}, {-900: 1, -200: 670, 20: 1}), cluster=cluster)
+    incident = open_incident(thread)
+    assert "ConfigMap routes" in get_last_text(judge_restart(thread))
+    fix = infer_incident_fix(thread.runtime, incident, Principal(ANA), parse_stored_answer({}))
+    assert "ConfigMap routes" not in fix.text
+    assert fix.principal == ANA
+
+
+def test_a_long_list_keeps_this_change_and_says_what_was_read(open_thread):
+    cluster = build_cluster()
+    for number in range(25):
+        cluster.settings(f"flags-{number}", "shop", {"A": "b"}, edit_age=compute_age((5 + number) / 60))
+    text = get_last_text(judge_restart(open_course(open_thread, ({}, RECOVERY), cluster=cluster)))
+    assert "UTC: this change at" in text
+    assert text.endswith(
+        "and 18 more. For the changes of others, I read each object's last edit, but no nodes."
+    )
 
 
 @pytest.mark.parametrize(("course", "end_count"), [(CYCLE, 6), ({-7200: 670, 20: 1}, 0)])
