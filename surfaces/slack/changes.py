@@ -410,15 +410,14 @@ def _build_hidden_message(change: Change, link: str) -> Mapping[str, JsonValue]:
 def _build_recovery_parts(turns: Sequence[Turn]) -> tuple[list[Block], list[Button]]:
     blocks: list[Block] = []
     buttons: list[Button] = []
-    for turn in turns:
+    # A symptom that ended twice has two reports, and the newest replaces the other.
+    for turn in [turn for turn in turns if not turn.answer.note][-1:]:
         answer = turn.answer
-        if answer.note:
-            buttons.append(build_note_preview_button(turn))
-            continue
         blocks.append(build_text_block(answer.brief))
         if answer.charts:  # The brief has the values that the chart's summary would repeat.
             blocks += build_chart_blocks(answer.charts[0].model_copy(update={"summary": ""}))
         buttons += build_evidence_buttons(answer, turn)
+    buttons += [build_note_preview_button(turn) for turn in turns if turn.answer.note]
     return blocks, buttons
 
 

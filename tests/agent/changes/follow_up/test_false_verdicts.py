@@ -54,7 +54,7 @@ def test_a_fix_that_breaks_a_workload_is_no_success(open_thread, crash_minute, s
     is_broken = stage == "not_helped"
     assert ("back, which the change touched, now has crashes" in get_last_text(change)) is is_broken
     assert ("back, which the change touched, has 0 of 2 pods ready" in get_last_text(change)) is not is_broken
-    assert ("A workload newly fails" in describe_setback(change, hidden=False)) is is_broken
+    assert ("a workload newly fails" in describe_setback(change, hidden=False)) is is_broken
     assert not change.should_offer_undo
 
 

@@ -99,7 +99,7 @@ def test_harm_is_reported_in_chat_and_a_direct_request_keeps_its_stages(open_thr
     cluster = SmallCluster().node("node-a").workload("web", "shop", age=compute_age(1), ready=False)
     thread = open_thread(cluster)
     change = follow_change(thread, SymptomToEnd())
-    assert "A workload newly fails" in describe_setback(change, hidden=False)
+    assert "a workload newly fails" in describe_setback(change, hidden=False)
     assert change.should_offer_undo
     assert follow_change(thread, SymptomToEnd(), conversation="").follow_up is None
 

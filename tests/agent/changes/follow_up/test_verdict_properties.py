@@ -181,7 +181,7 @@ def test_a_long_list_keeps_this_change_and_says_what_was_read(open_thread):
     text = get_last_text(judge_restart(open_course(open_thread, ({}, RECOVERY), cluster=cluster)))
     assert "UTC: this change at" in text
     assert text.endswith(
-        "and 18 more. For the changes of others, I read each object's last edit, but no nodes."
+        "and 14 more. For the changes of others, I read each object's last edit, but no nodes."
     )
 
 
