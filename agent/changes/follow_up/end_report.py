@@ -24,8 +24,8 @@ def add_end_report(
     if end.at < reader.written_at - CLOCK_TOLERANCE and not progress.find_stage_time("synced"):
         end_sentence += ", before this change was made"
     earlier_ends = reader.describe_earlier_ends(end.at)
-    # An incident leaves out only what is known to precede its symptom, such as the release that brought it.
-    onset = None
+    # An incident names only what changed while its symptom showed, and so not the release that brought it.
+    onset = reader.symptom.seen_at
     if reader.history and reader.measured:
         onset = reader.history.find_onset(reader.measured.baseline.at)
     foreign_changes = [

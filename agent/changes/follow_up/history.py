@@ -61,10 +61,11 @@ class SymptomHistory:
             return _format_end_times(end_times, since=since, now=before)
         return _UNREAD_TEXT
 
-    def find_onset(self, seen_at: datetime) -> datetime | None:
-        """Return the end of the last healthy minute before the symptom was seen, or None if none is known."""
+    def find_onset(self, seen_at: datetime) -> datetime:
+        """Return the end of the last healthy minute before the symptom was seen, or else the first known time."""
         periods = self._list_healthy_periods([sample for sample in self.samples if sample.at < seen_at])
-        return max((end for _, end in periods), default=None)
+        first_known_at = min([seen_at, *(sample.at for sample in self.samples[:1])])
+        return max((end for _, end in periods), default=first_known_at)
 
     def _list_healthy_periods(self, samples: Sequence[SymptomSample]) -> list[tuple[datetime, datetime]]:
         """Return the start and the end of each stretch that is healthy for at least a minute."""

@@ -43,7 +43,7 @@ _LEAD_TIME = timedelta(minutes=5)
 _TIME_AFTER_END = timedelta(minutes=1)
 _MAX_OWN_CHANGES = 200
 _MAX_LISTED_CHANGES = 12
-_SCOPE_TEXT = "For the changes of others, I read each object's last edit, but no nodes."
+_SCOPE_TEXT = "Not read: nodes and overwritten edits."
 _READER_WITHOUT_GROUPS = Principal("follow-up:reader")
 
 

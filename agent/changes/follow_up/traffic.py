@@ -61,7 +61,7 @@ class TrafficReader:
                 seconds = max(now - since, timedelta(seconds=1)).total_seconds()
                 count = self._read_rate(counter, timedelta(seconds=seconds), now) * seconds
                 return f"Requests {period}: about {count:,.0f}, by {name or 'its counter'}."
-            return "I have no count of requests for this symptom."
+            return "Requests were not counted."
         return "I could not count the requests."
 
     def _iter_request_rates(self, period: timedelta, now: datetime) -> Iterator[tuple[float, float]]:

@@ -136,7 +136,7 @@ def test_an_alert_is_judged_by_its_own_series_of_the_rule(open_thread, is_diagno
     assert change.follow_up.stage == "held", change.follow_up
     assert (
         read_report(thread, change)
-        == "Backlog: 670 before, 1 after 20 seconds (healthy is below 50). I have no count of requests for this symptom."
+        == "Backlog: 670 before, 1 after 20 seconds (healthy is below 50). Requests were not counted."
     )
 
 

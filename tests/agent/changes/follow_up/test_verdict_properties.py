@@ -180,9 +180,7 @@ def test_a_long_list_keeps_this_change_and_says_what_was_read(open_thread):
         cluster.settings(f"flags-{number}", "shop", {"A": "b"}, edit_age=compute_age((5 + number) / 60))
     text = get_last_text(judge_restart(open_course(open_thread, ({}, RECOVERY), cluster=cluster)))
     assert "UTC: this change at" in text
-    assert text.endswith(
-        "and 14 more. For the changes of others, I read each object's last edit, but no nodes."
-    )
+    assert text.endswith("and 14 more. Not read: nodes and overwritten edits.")
 
 
 @pytest.mark.parametrize(("course", "end_count"), [(CYCLE, 6), ({-7200: 670, 20: 1}, 0)])
