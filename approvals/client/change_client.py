@@ -91,6 +91,7 @@ from interlock.approvals.record.changes import (
     generate_change_id,
     list_shown_namespaces,
 )
+from interlock.approvals.record.end_links import list_keepers
 from interlock.approvals.record.prediction import Prediction
 from interlock.approvals.record.undo_links import (
     find_undone_change,
@@ -281,6 +282,11 @@ class ChangeClient(ChangeViewer):
         if action not in (END_ACTION, KEEP_ACTION) or not isinstance(args.get("change"), str):
             return dict(args)
         change = self.get(principal, str(args["change"]))
+        if change.moved_ending and change.moved_ending.is_awaited:
+            newest_id = list_keepers(self._change_store, self._change_store.read_row(change.id))[-1].id
+            raise BadInput(
+                f"the end of {change.id} was moved by {newest_id}", hint=f"name change={newest_id}"
+            )
         if not change.awaits_end:
             raise BadInput(f"{change.id} does not wait for an end", hint=f"see: interlock show {change.id}")
         policy = self._get_policy()
@@ -371,7 +377,9 @@ class ChangeClient(ChangeViewer):
         typed_args, target_sources = self._add_seen_target(principal, typed_args)
         context = context.apply_switches(effective_policy.changes)
         allow_owned = self.can_bypass_gitops(target.cluster)
-        cancelled_fields = list_cancelled_fields(known_action, typed_args, context, self._change_store)
+        cancelled_fields = list_cancelled_fields(
+            known_action, typed_args, context, self._change_store, signer=None
+        )
         context = allow_same_values(context, cancelled_fields)
         preview, deployers = preview_among_ends(
             known_action,

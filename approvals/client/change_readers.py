@@ -9,7 +9,7 @@ from interlock.approvals.gate.rules.effective_policy import EffectivePolicy
 from interlock.approvals.gate.store import ChangeRow
 from interlock.approvals.record.change_outline import build_change_outline
 from interlock.approvals.record.changes import Change, list_shown_namespaces
-from interlock.core.authorization import authorize, enforce
+from interlock.core.authorization import POLICY_ERROR_RULE, authorize, enforce
 from interlock.core.errors import PolicyDenied
 from interlock.core.formats.json_view import JsonView
 from interlock.core.identity import Principal
@@ -40,7 +40,14 @@ def require_change_reader(effective_policy: EffectivePolicy, principal: Principa
     )
     namespaces = list_shown_namespaces(request.action, row.namespace, request.args, ended_namespaces)
     for authz_request in list_read_requests(row.cluster, namespaces):
-        enforce(effective_policy.policy, principal, authz_request)
+        try:
+            enforce(effective_policy.policy, principal, authz_request)
+        except PolicyDenied as error:
+            if error.rule == POLICY_ERROR_RULE:
+                raise
+            # The policy's own sentence names the namespace, which is a fact of the change.
+            message = f"{principal.id} may not use {TOOL} where this change lies"
+            raise PolicyDenied(message, rule=error.rule, hint=error.hint) from None
     effective_policy.require_readable_sources(principal, request.sources)
 
 

@@ -38,6 +38,7 @@ def build_trial_proposal(
         implied_actions=scope.implied_actions, min_quorum=scope.min_quorum, step_count=scope.step_count,
         source="reckoned", preconditions=Preconditions("", None, Digest("")), diff=Digest(""), automated=False,
         break_glass=False, owned=False, solo=False, policy="", record=0, made_at=now, expires_at=now, nonce="",
+        inherited_actions=scope.inherited_actions,
     )  # fmt: skip
 
 

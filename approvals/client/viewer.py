@@ -26,6 +26,7 @@ from interlock.approvals.client.remaining_approvers import (
 from interlock.approvals.contract.model import (
     Risk,
 )
+from interlock.approvals.gate.endings import Ending
 from interlock.approvals.gate.holds import read_holding_messages
 from interlock.approvals.gate.proposal import parse_and_verify_proposal, parse_stored_request
 from interlock.approvals.gate.rules.checks import collect_counted_approvers, describe_missing_approvals
@@ -221,10 +222,14 @@ class ChangeViewer(ChangeReader):
                 "replaced_by": mask(follow_up.replaced_by),
             }
             follow_up = follow_up.model_copy(update=masked_fields)
-        ending = change.ending
-        if ending and ending.cancelled_by:  # A later change may have steps in other namespaces.
+
+        def mask_ending(ending: Ending | None) -> Ending | None:
+            # A later change that set its fields, for good or back, may have steps in other namespaces.
+            if ending is None or not (ending.cancelled_by or change.ended_by):
+                return ending
             masked_ids = {"by": mask(ending.by), "cancelled_by": tuple(map(mask, ending.cancelled_by))}
-            ending = ending.model_copy(update=masked_ids)
+            return ending.model_copy(update=masked_ids)
+
         earlier_request = change.earlier_request
         if earlier_request and mask(earlier_request.id) != earlier_request.id:
             earlier_request = None
@@ -240,7 +245,9 @@ class ChangeViewer(ChangeReader):
             reruns=tuple(replace(rerun, change=mask(rerun.change)) for rerun in change.reruns),
             rerun_by=tuple(map(mask, change.rerun_by)),
             earlier_request=earlier_request,
-            ending=ending,
+            ending=mask_ending(change.ending),
+            moved_ending=mask_ending(change.moved_ending),
+            returned_by=mask(change.returned_by) if change.ended_by else change.returned_by,
         )
 
     def _mask_foreign_ids(self, readers: Sequence[Principal], text: str) -> str:

@@ -73,7 +73,7 @@ from interlock.approvals.contract.writes import (
 )
 from interlock.approvals.gate.effect_fields import iter_field_digests, read_effect_fields
 from interlock.core.assessment.bounds import list_bound_changes
-from interlock.core.clusters.object_diff import PROPOSAL_ANNOTATION, Diff, diff_objects
+from interlock.core.clusters.object_diff import PROPOSAL_ANNOTATION, Diff
 from interlock.core.clusters.objects import KubeObject
 from interlock.core.clusters.relations import ManagedBy
 from interlock.core.errors import BadInput, NotFound
@@ -256,7 +256,7 @@ class Action[ArgsT: ActionArgs](ABC):
         undo_request = bind_undo_request(
             self.build_undo_request(args, observed, digest), verb, uid=observed.object.uid, digest=digest
         )
-        if self.changes_no_value(args, observed):
+        if observed.changes_no_value:
             undo_request = UndoRequest(None, reason="it changed no value")
         return WriteIntent(
             self.resolve_target(args), digest, verb, observed.resource_version, marks, undo_request
@@ -342,6 +342,7 @@ class Action[ArgsT: ActionArgs](ABC):
             require_unchanged_preconditions(
                 self.resolve_target(args), preconditions, self.build_preconditions(observed)
             )
+            observed = replace(observed, changes_no_value=preconditions.changes_no_value)
             write = self.write(args, observed)
             intent = self.build_write_intent(args, observed, digest)
             record_intent(intent)
@@ -470,13 +471,6 @@ class Action[ArgsT: ActionArgs](ABC):
         if not (diff or makes_value_last):
             raise NothingToDo(f"{target} is already as asked")
 
-    def changes_no_value(self, args: ArgsT, observed: ObservedState) -> bool:
-        """Return whether the write only makes a temporary value last."""
-        if not self.can_end:
-            return False
-        after = predict_object_after_write(self.write(args, observed), observed.object.raw)
-        return not diff_objects(observed.object.raw, after)
-
     def send_dry_run(
         self, write: Write, observed: ObservedState, previewer: Previewer
     ) -> Mapping[str, JsonValue]:
@@ -500,6 +494,7 @@ class Action[ArgsT: ActionArgs](ABC):
         warnings: tuple[str, ...] = (),
     ) -> Preview:
         self.require_effect(args, diff, context)
+        observed = replace(observed, changes_no_value=self.can_end and not diff)
         assessment = self.assess_preview(args, observed, diff, context) if diff else Assessment()
         write_findings = WriteFindings()
         bounds = []
@@ -515,7 +510,9 @@ class Action[ArgsT: ActionArgs](ABC):
         ownership_caveat = (
             "" if owner or context.code or not self.can_be_gitops_managed else CODE_NOT_CHECKED_NOTE
         )
-        preconditions = self.build_preconditions(observed)
+        preconditions = replace(
+            self.build_preconditions(observed), changes_no_value=observed.changes_no_value
+        )
         return Preview(
             self.resolve_target(args),
             source,

@@ -147,6 +147,8 @@ class ObservedState:
     """The part of `fields` that binds the change, by path, if the rest may move. An undo is bound to all of them."""
     autoscaled_path: tuple[str, ...] = ()
     """The path of the replica count, if an autoscaler owns it and the change leaves it alone."""
+    changes_no_value: bool = field(default=False, kw_only=True)
+    """As in `Preconditions`. It is known only once the preview has its difference."""
 
     @property
     def resource_version(self) -> str:

@@ -108,6 +108,11 @@ class Preconditions:
 
     An empty digest marks a section that binds only in some states, such as the template of what has no pods.
     """
+    changes_no_value: bool = False
+    """Whether the dry run showed no difference, so that the write only makes a temporary value last.
+
+    Only the server can tell, because it rewrites values: it stores `1024Mi` as `1Gi`.
+    """
 
     def list_changed_fields(self, current: Preconditions) -> tuple[str, ...]:
         """Return what differs in `current`: "uid", the paths of fields, or "fields" if no path is known.
@@ -167,6 +172,8 @@ class Assessment:
     """Whether a bound grows too much for a routine change, together with its recent changes."""
     sets_variable: bool = False
     """Whether a variable's new value is medium risk only because of `urgent_fixes`."""
+    inherited_actions: tuple[ImpliedAction, ...] = ()
+    """Those of `implied_actions` that only keeping another change brings. They do not limit who requests."""
 
     def list_harm_digests(self) -> tuple[Digest, ...]:
         """Return what a proposal signs of the findings that set the risk."""

@@ -14,6 +14,7 @@ from interlock.approvals.contract.writes import compute_step_stamp
 from interlock.approvals.gate.store import ChangeStore
 from interlock.approvals.gate.targets import Operation, read_target_record
 from interlock.approvals.record.card import parse_stored_card
+from interlock.approvals.record.written_paths import list_written_back_paths, omit_differences
 from interlock.approvals.sequences.arguments import MAX_STEPS
 from interlock.core.clusters.object_diff import PROPOSAL_ANNOTATION
 from interlock.core.clusters.objects import KubeObject
@@ -69,7 +70,10 @@ class StoredOwnWrites:
                 row = self.change_store.read_row(intent.get_text("change"))
                 proposal = row.load_proposal()
                 if not (proposal.end or proposal.returns):
-                    differences = parse_stored_card(row.card or {}).differences
+                    card = parse_stored_card(row.card or {})
+                    differences = omit_differences(
+                        card.differences, list_written_back_paths(proposal.cancels)
+                    )
                     return [
                         entry.path for entry in differences if entry.is_field and entry.step == step_number
                     ]

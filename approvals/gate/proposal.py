@@ -15,7 +15,7 @@ from __future__ import annotations
 
 import hashlib
 import json
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from contextlib import suppress
 from dataclasses import dataclass, field, fields, is_dataclass, replace
 from datetime import datetime, timedelta
@@ -124,7 +124,7 @@ class End:
 
 @dataclass(frozen=True)
 class CancelledField:
-    """A field that `change` is to set back, and that a later change sets for good."""
+    """A field that `change` is to set back, and that a later change sets instead."""
 
     change: str
     origin: str
@@ -135,6 +135,13 @@ class CancelledField:
     path: str
     step: int
     """The later change's step that sets the field, or 0 if that change is a lone action."""
+    is_written_back: bool = False
+    """Whether the step writes the return's own signed value. Otherwise it sets the field for good."""
+
+
+def list_lasting_fields(cancelled_fields: Iterable[CancelledField]) -> tuple[CancelledField, ...]:
+    """Return those that are set for good. A field that is written back keeps nothing of a temporary change."""
+    return tuple(entry for entry in cancelled_fields if not entry.is_written_back)
 
 
 @dataclass(frozen=True)
@@ -197,6 +204,8 @@ class Proposal:
     keeps: str = ""
     """The change whose end this one replaces."""
     cancels: tuple[CancelledField, ...] = ()
+    inherited_actions: tuple[ImpliedAction, ...] = ()
+    """Those of `implied_actions` that come only from the changes in `cancels`. They bind the signers alone."""
     joiners: tuple[str, ...] = ()
     """The people who asked for the same later. They come from the sealed card, and are no part of the digest."""
 
@@ -240,6 +249,7 @@ _OMITTED_DEFAULTS: dict[str, JsonValue] = {
     "returns": "",
     "keeps": "",
     "cancels": [],
+    "inherited_actions": [],
     "joined_change": "",
     "undoes": "",
     "restricted_reason": None,
@@ -295,7 +305,7 @@ def convert_dataclass_to_json(instance: ChangeRequest | Proposal) -> dict[str, J
         if name in document and document[name] == default:
             del document[name]
     preconditions = document.get("preconditions")
-    for name in ("unscaled", "effect", "parts"):
+    for name in ("unscaled", "effect", "parts", "changes_no_value"):
         if isinstance(preconditions, dict) and not preconditions[name]:
             del preconditions[name]
     return document
@@ -310,6 +320,8 @@ def _convert_fields(instance: object) -> dict[str, JsonValue]:
     }
     if document.get("tool") == KNOWLEDGE_TOOL:
         del document["tool"]  # Earlier releases stored a knowledge source without it.
+    if isinstance(instance, CancelledField) and not instance.is_written_back:
+        del document["is_written_back"]  # Earlier proposals were signed without it.
     return document
 
 

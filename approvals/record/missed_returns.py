@@ -16,6 +16,7 @@ from interlock.approvals.gate.store import ChangeRow, ChangeStore
 from interlock.approvals.record.card import parse_stored_card
 from interlock.approvals.record.end_links import find_origin, find_row, list_keepers
 from interlock.approvals.record.undo_links import is_undo_of
+from interlock.approvals.record.written_paths import list_written_back_paths, omit_differences
 from interlock.approvals.registry import find_action
 from interlock.approvals.sequences.request_steps import list_request_steps
 from interlock.core.errors import InterlockError
@@ -39,7 +40,8 @@ def find_settling_change(change_store: ChangeStore, row: ChangeRow) -> str:
     """Return the id of the later lasting change that undid a change, or set the last of its fields, or ''."""
     if row.ending is None or row.ending.state != "skipped" or row.ending.settlement:
         return ""
-    remaining_fields = _collect_written_fields(find_origin(change_store, row))
+    origin = find_origin(change_store, row)
+    remaining_fields = _collect_written_fields(origin, origin.id)
     marks = {row.id, *(target.name for target, _ in remaining_fields)}
     for later_row in _iter_later_successes(change_store, row, marks):
         last_row = [later_row, *list_keepers(change_store, later_row)][-1]
@@ -49,7 +51,7 @@ def find_settling_change(change_store: ChangeStore, row: ChangeRow) -> str:
             continue
         if is_undo_of(change_store, parse_stored_request(later_row.request), row.id):
             return later_row.id
-        written_fields = _collect_written_fields(later_row)
+        written_fields = _collect_written_fields(later_row, origin.id)
         if remaining_fields and remaining_fields <= written_fields:
             return later_row.id
         remaining_fields -= written_fields
@@ -74,13 +76,18 @@ def _iter_later_successes(change_store: ChangeStore, row: ChangeRow, marks: set[
     return filter(None, (find_row(change_store, change_id) for change_id in change_ids))
 
 
-def _collect_written_fields(row: ChangeRow) -> set[tuple[Target, str]]:
-    """Return each object and path on the card of a direct change. A row that cannot be read has none."""
+def _collect_written_fields(row: ChangeRow, origin_id: str) -> set[tuple[Target, str]]:
+    """Return each object and path on the card of a direct change. A row that cannot be read has none.
+
+    A field that it wrote back for another change than `origin_id` is left out, because that uncovers the stuck value.
+    """
     request = parse_stored_request(row.request)
     steps = list_request_steps(request.action, request.args)
     fields = set()
     try:
-        for difference in parse_stored_card(row.card or {}).differences:
+        other_fields = [field for field in row.load_proposal().cancels if field.origin != origin_id]
+        card = parse_stored_card(row.card or {})
+        for difference in omit_differences(card.differences, list_written_back_paths(other_fields)):
             if difference.is_field:
                 action_name, args = steps[max(difference.step, 1) - 1]
                 action = find_action(action_name)

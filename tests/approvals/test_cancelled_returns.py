@@ -7,8 +7,10 @@ from dataclasses import replace
 import pytest
 
 from interlock.approvals.gate.rules.checks import RetryLater
+from interlock.approvals.gate.rules.effective_policy import build_action_scope
 from interlock.approvals.gate.rules.night_gate import NightAttempt, require_night_permission
-from interlock.core.errors import PolicyDenied
+from interlock.approvals.record.view import build_change_view
+from interlock.core.errors import BadInput, PolicyDenied
 from interlock.core.policy.change_rules import STARTING_SWITCHES
 from tests.approvals.tasks.gate import build_edit_step, build_step
 from tests.support.gate.action_cases import CLUSTER_REQUESTS
@@ -188,7 +190,7 @@ def test_cancelling_a_return_needs_as_many_people_as_keeping_the_change(gate):
     assert gate.request_action(build_scale("ranker", 5)).card.need["quorum"] == 1
     temporary = gate.make_until(build_steps(SCALE_UP, build_scale("web", 0)))
     keep_quorum = gate.request_other_end("keep-change", temporary).card.need["quorum"]
-    for count in (2, 4, 5):
+    for count in (3, 4, 5):
         assert gate.request_action(build_scale("ranker", count)).card.need["quorum"] == keep_quorum == 2
 
 
@@ -243,3 +245,132 @@ def test_a_return_that_is_resumed_leaves_what_was_set_between_its_steps(gate):
 
     gate.another(mutator=open_mutator_late).recover_abandoned_changes()
     assert (gate.count_replicas(), gate.count_replicas("web")) == (4, 24)
+
+
+def test_undoing_an_inner_change_leaves_the_return_beneath_it(gate):
+    outer = gate.make_until(SCALE_UP, "4h")
+    inner = gate.make_until(build_scale("ranker", 6), "1h")
+    undo = gate.run_change(gate.request_undo(inner))
+    assert undo.card.warnings[0].startswith(f"it sets spec.replicas of ranker back early, which {inner.id}")
+    gate.wait(hours=1)
+    assert (gate.count_replicas(), gate.reload(inner).ending.state) == (4, "returned")
+    gate.wait(hours=3)
+    assert (gate.count_replicas(), gate.reload(outer).ending.state) == (2, "returned")
+
+
+def test_undoing_an_inner_change_does_not_settle_a_missed_return_beneath_it(gate):
+    outer = gate.make_until(SCALE_UP, "4h")
+    gate.run_change(gate.request_undo(gate.make_until(build_scale("ranker", 6), "1h")))
+    gate.wait(hours=6)
+    assert gate.reload(outer).awaits_settling
+
+
+def test_writing_the_returns_own_value_is_rated_as_it_would_be_alone(gate):
+    activate_signed_bundle(gate, dict(STARTING_SWITCHES))
+    temporary = gate.make_until(build_scale("ranker", 0))
+    assert gate.request_action(build_scale("ranker", 3)).card.need["quorum"] == 2
+    ending_change = make_lasting(gate, build_scale("ranker", 2))
+    assert ending_change.card.need["quorum"] == 1
+    gate.wait(seconds=1)
+    assert build_change_view(gate.reload(temporary)).status == "ended_early"
+
+
+def test_a_forged_end_does_not_make_a_value_pass_as_written_back(gate):
+    temporary = gate.make_until(SCALE_UP)
+    proposal = gate.load_proposal(temporary)
+    [reversal] = proposal.end.reversals
+    reversal = replace(reversal, fields=(replace(reversal.fields[0], earlier=5),))
+    decoy = gate.request_action(build_scale("web", 30))
+    end = replace(proposal.end, reversals=(reversal,), origin=decoy.id, origin_record=10**6)
+    forged = replace(proposal, id=decoy.id, end=end)
+    gate.edit_row(
+        decoy,
+        proposal=forged.to_canonical_json(),
+        digest=forged.digest,
+        ending={"at": "2026-11-23T13:00:00Z"},
+        ending_due_at="2026-11-23T13:00:00",
+    )
+    cancels = gate.load_proposal(gate.request_action(build_scale("ranker", 5))).cancels
+    assert {(entry.change, entry.is_written_back) for entry in cancels} == {
+        (temporary.id, False),
+        (decoy.id, False),
+    }
+
+
+@pytest.mark.parametrize("is_undo", [False, True])
+def test_pods_restart_once_after_their_configuration_was_written_back(gate, is_undo):
+    temporary = gate.make_until(build_steps(build_edit_step("debug"), CLUSTER_REQUESTS["rollout-restart"]))
+    gate.wait(minutes=1)
+    if is_undo:
+        gate.run_change(gate.request_undo(temporary))
+    else:
+        make_lasting(gate, temporary.outcome.inverse["args"]["steps"][0])
+    gate.wait(hours=2)
+    assert (len(gate.board.written), gate.reload(temporary).ending.state) == (4, "returned")
+
+
+def test_the_rules_of_a_cancelled_change_bind_the_signers_and_not_the_requester(gate):
+    other_step = build_step("scale", kind="Deployment", namespace="office", name="web", replicas=4)
+    gate.make_until(build_steps(SCALE_UP, other_step))
+    scope = build_action_scope(gate.load_proposal(gate.request_action(build_scale("ranker", 5))))
+    assert {request.namespace for request in scope.list_authz_requests("request")} == {"shop"}
+    assert "office" in {request.namespace for request in scope.list_authz_requests("decide")}
+
+
+@pytest.mark.parametrize("is_step", [False, True])
+@pytest.mark.parametrize(
+    "request_",
+    [
+        build_limits(min_replicas=3, max_replicas=70),
+        build_edit(AUTOSCALERS, "api", minReplicas=3, maxReplicas=70),
+    ],
+)
+def test_the_undo_of_a_missed_return_leaves_what_was_set_for_good(gate, request_, is_step):
+    temporary = gate.make_until(build_steps(SCALE_UP, request_) if is_step else request_)
+    make_lasting(gate, build_limits(max_replicas=80))
+    gate.wait(hours=4)
+    assert not gate.reload(temporary).ending.undo_warning
+    gate.run_change(gate.request_undo(temporary))
+    assert read_limits(gate) == (2, 80)
+
+
+def test_an_undo_that_was_not_narrowed_warns_of_what_it_overwrites(gate):
+    temporary = gate.make_until(SCALE_UP)
+    make_lasting(gate, build_scale("ranker", 6))
+    assert gate.request_undo(temporary).card.warnings[0] == (
+        "it overwrites spec.replicas of ranker, which a later change has set for good"
+    )
+
+
+def test_no_card_shows_a_field_that_was_set_for_good_as_kept_or_going_back(gate):
+    temporary = gate.make_until(build_limits(min_replicas=3, max_replicas=70))
+    make_lasting(gate, build_limits(max_replicas=80))
+    gate.wait(seconds=1)
+    assert gate.reload(temporary).card.return_diff == ("spec.minReplicas: 3 -> 2",)
+    card = gate.request_other_end("keep-change", temporary, until="1h").card
+    assert (card.diff, card.return_diff) == (("spec.minReplicas: 2 -> 3",), ("spec.minReplicas: 3 -> 2",))
+
+
+def test_a_pause_that_somebody_resumed_is_back(gate):
+    temporary = gate.make_until(build_steps(PAUSE, build_scale("mail", 5)))
+    resumption = make_lasting(gate, {**PAUSE, "action": "gitops-resume"})
+    assert resumption.card.warnings[0].startswith(f"it ends the pause of mail, which {temporary.id}")
+    gate.wait(hours=2)
+    assert (gate.count_replicas("mail"), gate.reload(temporary).ending.state) == (3, "returned")
+
+
+def test_a_lasting_change_that_a_temporary_one_overtook_says_to_request_it_again(gate):
+    lasting = gate.request_action(SCALE_UP)
+    temporary = gate.make_until(SCALE_UP)
+    assert gate.run_change(lasting).note.endswith(
+        f"{temporary.id} on it goes back at 2026-11-23 14:00 UTC; request it again to make the value last"
+    )
+
+
+@pytest.mark.parametrize("action", ["keep-change", "end-change"])
+def test_the_refusal_of_a_prolonged_change_names_the_newest_id(gate, action):
+    newest = original = gate.make_until(SCALE_UP)
+    for _ in range(2):
+        newest = gate.run_change(gate.request_other_end("keep-change", newest, until="1h"))
+    with pytest.raises(BadInput, match=newest.id):
+        gate.request_other_end(action, original)

@@ -19,4 +19,4 @@ def test_no_return_writes_anything_but_the_signed_reverse_or_overwrites_a_later_
     tally: Counter[str] = Counter()
     run(on_sqlite(tmp_path / "runs"), tally, number=3, runs=4, length=60, machine=ReturnMachine)
     assert tally["returned writes"] > 2
-    assert tally["outlasted writes"] and tally["restores"]
+    assert tally["outlasted writes"] and tally["restores"] and tally["written back"]

@@ -97,7 +97,7 @@ class PatchObject(ContentEdit[PatchObjectArgs]):
 
     @override
     def warnings(self, args: PatchObjectArgs, observed: ObservedState) -> tuple[str, ...]:
-        if self.changes_no_value(args, observed):
+        if observed.changes_no_value:
             return ()
         warnings: list[str] = []
         if args.resource == "configmaps":
@@ -139,7 +139,7 @@ class PatchObject(ContentEdit[PatchObjectArgs]):
         return {
             "rolls_out": moves_pods and not JsonView(after).get_bool("spec", "paused"),
             "stuck_before": get_rollout_timeout_timestamp(observed.object),
-            "content_before": "" if self.changes_no_value(args, observed) else content_digest,
+            "content_before": "" if observed.changes_no_value else content_digest,
             "texts_after": _compute_texts_digest(args, after),
         }
 
@@ -162,7 +162,7 @@ class PatchObject(ContentEdit[PatchObjectArgs]):
 
 def _list_changed_workload_fields(args: PatchObjectArgs, observed: ObservedState) -> set[str]:
     """Return the changed keys of a workload's spec. The set is empty for other kinds."""
-    if args.resource not in WORKLOADS:
+    if args.resource not in WORKLOADS or observed.changes_no_value:
         return set()
     diff = diff_objects(observed.object.raw, apply_edit(args, observed.object.raw))
     return {key for change in diff.changes if change.path[0] == "spec" for key in change.path[1:2]}

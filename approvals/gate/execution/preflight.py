@@ -17,7 +17,7 @@ from interlock.approvals.client.cap_delay import find_cap_delay
 from interlock.approvals.clusters.access_review import list_required_permissions
 from interlock.approvals.clusters.job_endings import EndedJob
 from interlock.approvals.contract.action import Action
-from interlock.approvals.contract.errors import ApiStatusError, Conflict, NotSent, Stale
+from interlock.approvals.contract.errors import ApiStatusError, Conflict, NothingToDo, NotSent, Stale
 from interlock.approvals.contract.model import (
     ActionArgs,
     Preview,
@@ -51,6 +51,7 @@ from interlock.approvals.gate.rules.checks import (
 from interlock.approvals.gate.rules.decision import decide_who_must_sign
 from interlock.approvals.gate.rules.effective_policy import EffectivePolicy, PolicyLoader, build_action_scope
 from interlock.approvals.gate.rules.end_order import open_paused_deployers
+from interlock.approvals.gate.rules.ends import describe_next_return
 from interlock.approvals.gate.rules.exact_undo import is_safe_undo
 from interlock.approvals.gate.rules.night_gate import NightGate, judge_night_effect
 from interlock.approvals.gate.rules.places import require_still_confined
@@ -171,7 +172,7 @@ class PreflightValidator:
             record = read_recent_record(self.change_store, row.id, validated.operations)
             reject_restored_end(self.change_store.audit, proposal)
             require_timely_end(self.change_store, self.signer, proposal)
-            preview = _check_access_and_target_state(validated, record)
+            preview = _check_access_and_target_state(validated, record, self.change_store)
             if proposal.keeps:
                 record = [*record, *read_kept_record(self.change_store, self.signer, proposal.keeps)]
             self._require_signed_cancellations(validated)
@@ -228,7 +229,9 @@ class PreflightValidator:
             except (ProposalInvalid, RetryLater) as error:
                 raise Stale(error.message, changed_fields=("cancels",)) from None
         elif not proposal.end:
-            fields = list_cancelled_fields(step.action, step.args, context, self.change_store)
+            fields = list_cancelled_fields(
+                step.action, step.args, context, self.change_store, signer=self.signer
+            )
             step_fields = [replace(field, step=step.number) for field in fields]
             if reason := describe_unsigned_cancellation(proposal, step_fields):
                 raise Stale(reason, changed_fields=("cancels",))
@@ -291,7 +294,9 @@ class PreflightValidator:
             fields = list_fields_cancelled_by_keep(self.change_store, proposal.target.cluster, kept_end)
         else:
             context = validated.connection.context
-            fields = list_cancelled_fields(validated.action, validated.args, context, self.change_store)
+            fields = list_cancelled_fields(
+                validated.action, validated.args, context, self.change_store, signer=self.signer
+            )
         if reason := describe_unsigned_cancellation(proposal, fields):
             raise ProposalInvalid(reason, "stale")
 
@@ -407,7 +412,9 @@ class PreflightValidator:
         )
 
 
-def _check_access_and_target_state(validated: ValidatedProposal, record: Sequence[RecordEntry]) -> Preview:
+def _check_access_and_target_state(
+    validated: ValidatedProposal, record: Sequence[RecordEntry], change_store: ChangeStore
+) -> Preview:
     """Check that the requester has the cluster permissions and that the change is still the approved one.
 
     The object, the fields that were read and the diff must all be the same as at approval. Return the new preview.
@@ -438,7 +445,8 @@ def _check_access_and_target_state(validated: ValidatedProposal, record: Sequenc
     except Conflict as error:
         raise RetryLater(f"{proposal.target} kept changing while it was checked: {error.message}") from None
     except (BadInput, NotFound, NotServed, Forbidden, ApiStatusError, Stale) as error:
-        raise ProposalInvalid(f"it cannot be made any more: {error.message}", "stale") from None
+        reason = _describe_refusal(error, validated, change_store)
+        raise ProposalInvalid(f"it cannot be made any more: {reason}", "stale") from None
     except PolicyDenied as error:
         raise ProposalInvalid(error.message, "revoke") from None
     except NotSent as error:
@@ -459,6 +467,16 @@ def _check_access_and_target_state(validated: ValidatedProposal, record: Sequenc
     _require_still_routine(validated, preview, record)
     _require_bearable_load(validated, preview)
     return preview
+
+
+def _describe_refusal(error: InterlockError, validated: ValidatedProposal, change_store: ChangeStore) -> str:
+    """A lasting change may find its value in place only because a temporary change came first."""
+    is_lasting = not (validated.proposal.end or validated.proposal.returns)
+    if not (isinstance(error, NothingToDo) and is_lasting):
+        return error.message
+    if next_return := describe_next_return(validated.action, validated.args, change_store):
+        return f"{error.message}, but {next_return}; request it again to make the value last"
+    return error.message
 
 
 def describe_other_effect(proposal: Proposal, preview: Preview) -> str:

@@ -6,8 +6,9 @@ is requested again, with a back-off, until it is an hour late. A pause that outl
 
 from __future__ import annotations
 
+from collections.abc import Collection
 from contextlib import suppress
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from datetime import datetime, timedelta
 
 from pydantic import JsonValue
@@ -99,7 +100,15 @@ class EndSchedule:
         if ending is None or has_ended_without_write(row.state, row.outcome):
             return _Step(None, None)
         if ending.is_awaited:
-            return self._follow_return(signed_end, ending, now)
+            step = self._follow_return(signed_end, ending, now)
+            if (
+                step
+                and step.ending
+                and step.ending.is_awaited
+                and step.ending.cancelled_by != ending.cancelled_by
+            ):
+                return replace(step, undo_columns=self._build_undo_columns(signed_end, back_numbers=()))
+            return step
         if not ending.is_paused:
             return _Step(ending, None)
         if not self._is_still_paused(signed_end):
@@ -114,6 +123,9 @@ class EndSchedule:
         is_late = now >= signed_end.end.at + MAX_LATENESS
         if cancellations.change_ids and self._is_wholly_cancelled(signed_end):
             fields = {"state": "kept", "by": cancellations.change_ids[-1], "reason": ""}
+            return _Step(ending.model_copy(update=fields), None, is_news=True)
+        if cancellations.back_id and self._is_wholly_cancelled(signed_end):
+            fields = {"state": "returned", "by": cancellations.back_id, "reason": ""}
             return _Step(ending.model_copy(update=fields), None, is_news=True)
         if predates_restore(audit, signed_end.end):
             is_running = signed_end.row.state in _RUNNING_STATES
@@ -223,12 +235,7 @@ class EndSchedule:
         stays_paused = self._is_still_paused(signed_end)
         survey = self._survey_return(signed_end)
         read_numbers = list_sent_numbers(self.change_store.audit, signed_end.proposal, is_read_back=True)
-        undo_columns = {}
-        with suppress(InterlockError, ValueError):  # The row may hold anything.
-            origin = self.change_store.read_row(signed_end.end.origin)
-            undo_columns = build_undo_columns(
-                signed_end.row, origin, survey.back_numbers if survey else read_numbers
-            )
+        undo_columns = self._build_undo_columns(signed_end, survey.back_numbers if survey else read_numbers)
         ending = _mark_skipped(ending, reason).model_copy(
             update={
                 "is_paused": stays_paused,
@@ -238,6 +245,15 @@ class EndSchedule:
         )
         due_at = now + _PAUSE_CHECK_INTERVAL if stays_paused else None
         return _Step(ending, due_at, is_news=True, undo_columns=undo_columns)
+
+    def _build_undo_columns(
+        self, signed_end: SignedEnd, back_numbers: Collection[int]
+    ) -> dict[str, JsonValue]:
+        with suppress(InterlockError, ValueError):  # The row may hold anything.
+            origin = self.change_store.read_row(signed_end.end.origin)
+            cancellations = read_cancellations(self.change_store.audit, signed_end.end)
+            return build_undo_columns(signed_end.row, origin, back_numbers, cancellations)
+        return {}
 
     def _is_still_paused(self, signed_end: SignedEnd) -> bool:
         """A deployer that cannot be read counts as paused."""

@@ -9,6 +9,7 @@ from interlock.approvals.clusters.actions.end_change import EndArgs
 from interlock.approvals.contract.model import Assessment, Preview
 from interlock.approvals.gate.decisions import Signer
 from interlock.approvals.gate.proposal import End
+from interlock.approvals.gate.rules.cancelled_fields import read_cancellations
 from interlock.approvals.gate.rules.cancelling import add_cancellations, list_fields_cancelled_by_keep
 from interlock.approvals.gate.rules.checks import ProposalInvalid
 from interlock.approvals.gate.rules.end_order import (
@@ -31,9 +32,8 @@ from interlock.approvals.gate.rules.signed_return import (
 from interlock.approvals.gate.store import ChangeRow, ChangeStore
 from interlock.approvals.record.card import parse_stored_card
 from interlock.approvals.record.reader import build_displayable_change
+from interlock.approvals.record.written_paths import omit_card_fields
 from interlock.core.errors import BadInput
-
-_FORMER_END_PHRASE = "instead of going back at"
 
 
 def plan_keeping(
@@ -43,6 +43,7 @@ def plan_keeping(
     try:
         signed_end = load_named_end(row, args, change_store, signer)
         reversals = tuple(list_made_reversals(change_store.audit, signed_end))
+        origin = load_signed_end(change_store, signer, signed_end.end.origin)
         kept_record = read_kept_record(change_store, signer, args.change)
     except ProposalInvalid as invalid:
         raise BadInput(invalid.message) from None
@@ -66,16 +67,16 @@ def plan_keeping(
         )
         if end.at == present_end.at:
             raise BadInput(f"{args.change} ends then already", hint="name another end")
-    card = parse_stored_card(signed_end.row.card or {})
+    # The card of an earlier keep speaks of an end that no longer stands, so the origin's card is taken.
+    lasting_paths = read_cancellations(change_store.audit, origin.end).list_lasting_paths(origin.end)
+    card = omit_card_fields(parse_stored_card(origin.row.card or {}), lasting_paths)
     assessment = Assessment(
         implied_actions=list_implied_actions(original), min_quorum=original.min_quorum, findings=card.findings
     )
-    # The card of an earlier keep speaks of an end that no longer stands.
-    lasting_warnings = (warning for warning in card.other_warnings if _FORMER_END_PHRASE not in warning)
     preview = replace(
         preview,
         assessment=assessment,
-        warnings=(_describe_keeping(args, end, present_end.at), *lasting_warnings),
+        warnings=(_describe_keeping(args, end, present_end.at), *card.other_warnings),
         other_targets=list_end_targets(original),
     )
     plan = EndPlan(
@@ -109,4 +110,4 @@ def _describe_keeping(args: EndArgs, end: End | None, present_time: datetime) ->
     effect = "stays for good"
     if end:
         effect = "stays longer" if end.at > present_time else "goes back earlier"
-    return f"{args.change} {effect}, {_FORMER_END_PHRASE} {present_time:%Y-%m-%d %H:%M} UTC"
+    return f"{args.change} {effect}, instead of going back at {present_time:%Y-%m-%d %H:%M} UTC"

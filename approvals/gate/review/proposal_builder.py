@@ -25,6 +25,7 @@ from interlock.approvals.gate.decisions import Signer
 from interlock.approvals.gate.proposal import ChangeRequest, Proposal
 from interlock.approvals.gate.review.earlier_requests import list_earlier_authors
 from interlock.approvals.gate.review.keeping import plan_keeping
+from interlock.approvals.gate.review.remaining_undo import add_overwrite_warnings
 from interlock.approvals.gate.rules.cancelling import (
     add_cancellations,
     allow_same_values,
@@ -90,10 +91,7 @@ class ProposalBuilder:
         Raises the InterlockError of the first check that fails.
         """
         action: Action[Any] = find_action(request.action)
-        args = action.resolve_time_args(action.parse_args(request.args), row.requested_at)
-        # The executor reads the arguments from canonical JSON. The order of keys can decide the order of a write.
-        canonical_args = encode_canonical_json(args.model_dump(mode="json", exclude_unset=True))
-        args = action.parse_args(json.loads(canonical_args))
+        args = _parse_canonical_args(action, request, row.requested_at)
         require_possible_end(action, args)
         target, risk = action.resolve_target(args), action.assess_risk(args)
         scope = ActionScope(request.action, risk, target.cluster, target.namespace)
@@ -108,7 +106,9 @@ class ProposalBuilder:
             scope, automated=request.automated, break_glass=request.break_glass
         )
         allow_owned = owned_allowed(effective_policy.changes, attributes)
-        cancelled_fields = list_cancelled_fields(action, args, connection.context, self._change_store)
+        cancelled_fields = list_cancelled_fields(
+            action, args, connection.context, self._change_store, signer=self._signer
+        )
         connection = replace(connection, context=allow_same_values(connection.context, cancelled_fields))
         observed = action.read_current_state(args, connection.context)
         args = action.normalize_args(args, connection.context)
@@ -148,6 +148,7 @@ class ProposalBuilder:
             target=target,
             risk=scope.risk,
             implied_actions=scope.implied_actions,
+            inherited_actions=scope.inherited_actions,
             min_quorum=scope.min_quorum,
             step_count=scope.step_count,
             harms=preview.assessment.list_harm_digests(),
@@ -191,6 +192,7 @@ class ProposalBuilder:
         proposal = replace(proposal, terms=compute_proposal_terms(proposal, effective_policy))
         if freeze := frozen(effective_policy.changes, attributes, now):
             preview = replace(preview, warnings=(_describe_freeze(freeze, proposal), *preview.warnings))
+        preview = add_overwrite_warnings(preview, request, self._change_store)
         preview = add_record_lines(preview, record)
         card = build_approval_card(action, args, preview, proposal, requirements, self._redactor)
         card = self._add_readers(card, action, args, observed, connection)
@@ -260,6 +262,13 @@ class ProposalBuilder:
             public_differences=list_card_differences(preview.public_diff, self._redactor),
             differences_with_addresses=() if with_addresses == card.differences else with_addresses,
         )
+
+
+def _parse_canonical_args(action: Action[ArgsT], request: ChangeRequest, requested_at: datetime) -> ArgsT:
+    """The executor reads the arguments from canonical JSON. The order of keys can decide the order of a write."""
+    args = action.resolve_time_args(action.parse_args(request.args), requested_at)
+    canonical_args = encode_canonical_json(args.model_dump(mode="json", exclude_unset=True))
+    return action.parse_args(json.loads(canonical_args))
 
 
 def _limit_expiry_to_end(expires_at: datetime, proposal: Proposal) -> datetime:

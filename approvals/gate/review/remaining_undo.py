@@ -1,36 +1,83 @@
-"""Narrows the undo of a change to the steps that its return did not take back."""
+"""Narrows the undo of a change to what its return did not take back, and no later change has set for good.
+
+Some arguments cannot leave out one field, such as a whole list. The undo's card then warns of what it overwrites.
+"""
 
 from __future__ import annotations
 
 from collections.abc import Collection
 from dataclasses import replace
+from itertools import product
 
 from pydantic import JsonValue, TypeAdapter
 
-from interlock.approvals.gate.store import ChangeRow, parse_write_intent, serialize_write_intent
+from interlock.approvals.contract.model import Preview
+from interlock.approvals.gate.proposal import ChangeRequest
+from interlock.approvals.gate.review.undo_fields import omit_undo_fields
+from interlock.approvals.gate.rules.cancelled_fields import Cancellations, read_cancellations
+from interlock.approvals.gate.store import ChangeRow, ChangeStore, parse_write_intent, serialize_write_intent
+from interlock.approvals.record.end_links import find_origin
+from interlock.approvals.record.undo_links import is_undo_of
 from interlock.approvals.registry import find_action
 from interlock.approvals.sequences.arguments import SequenceArgs, parse_steps
 from interlock.approvals.sequences.progress import StepProgress, build_sequence_undo
+from interlock.core.clusters.objects import KubeObject, build_ref
 from interlock.core.strict_model import defer_type_adapter
 
 _PROGRESS_ADAPTER: TypeAdapter[list[StepProgress]] = defer_type_adapter(list[StepProgress])
 
 
 def build_undo_columns(
-    row: ChangeRow, origin: ChangeRow, back_numbers: Collection[int]
+    row: ChangeRow, origin: ChangeRow, back_numbers: Collection[int], cancellations: Cancellations
 ) -> dict[str, JsonValue]:
     """Return the columns of `row` that hold its undo. An undo is only a request, so no seal is checked."""
     proposal = origin.load_proposal()
-    args = find_action(proposal.action).parse_args(proposal.args)
-    if not (back_numbers and isinstance(args, SequenceArgs) and origin.plan and row.intent and row.outcome):
+    if not ((back_numbers or cancellations.change_ids) and proposal.end and row.intent and row.outcome):
         return {}
-    records = [
-        replace(record, stage="not made") if number in back_numbers else record
-        for number, record in enumerate(_PROGRESS_ADAPTER.validate_python(origin.plan["progress"]), start=1)
-    ]
-    undo = build_sequence_undo(parse_steps(args), records)
+    lasting_fields_by_step = {}
+    omitted_numbers = set(back_numbers)
+    for reversal in proposal.end.reversals:
+        lasting_fields = lasting_fields_by_step[reversal.number] = cancellations.list_lasting_fields(reversal)
+        if lasting_fields and len(lasting_fields) == len(reversal.fields):
+            omitted_numbers.add(reversal.number)
+    intent = parse_write_intent(row.intent)
+    args = find_action(proposal.action).parse_args(proposal.args)
+    if not isinstance(args, SequenceArgs):
+        undo = omit_undo_fields(intent.inverse, lasting_fields_by_step[1])
+    elif origin.plan:
+        records = []
+        for number, record in enumerate(_PROGRESS_ADAPTER.validate_python(origin.plan["progress"]), start=1):
+            if number in omitted_numbers or record.intent is None:
+                records.append(replace(record, stage="not made"))
+                continue
+            step_undo = omit_undo_fields(record.intent.inverse, lasting_fields_by_step[number])
+            records.append(replace(record, intent=replace(record.intent, inverse=step_undo)))
+        undo = build_sequence_undo(parse_steps(args), records)
+    else:
+        return {}
     inverse: JsonValue = {"action": undo.action, "args": dict(undo.args), "reason": undo.reason}
     return {
-        "intent": serialize_write_intent(replace(parse_write_intent(row.intent), inverse=undo)),
+        "intent": serialize_write_intent(replace(intent, inverse=undo)),
         "outcome": {**row.outcome, "inverse": inverse},
     }
+
+
+def add_overwrite_warnings(preview: Preview, request: ChangeRequest, change_store: ChangeStore) -> Preview:
+    """Warn of each field that an undo changes, although a later change has set it for good."""
+    if not request.undoes or not is_undo_of(change_store, request, request.undoes):
+        return preview
+    end = find_origin(change_store, change_store.read_row(request.undoes)).load_proposal().end
+    if end is None:
+        return preview
+    cancellations = read_cancellations(change_store.audit, end)
+    warnings = []
+    for reversal, (before, after) in product(end.reversals, preview.versions):
+        subject = build_ref(KubeObject(before))
+        if (subject.namespace, subject.name) != (reversal.write.namespace, reversal.write.name):
+            continue
+        warnings += [
+            f"it overwrites {field.dotted_path} of {subject.name}, which a later change has set for good"
+            for field in cancellations.list_lasting_fields(reversal)
+            if field.differs_between(before, after)
+        ]
+    return replace(preview, warnings=(*warnings, *preview.warnings))

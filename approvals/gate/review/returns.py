@@ -20,7 +20,7 @@ from interlock.approvals.clusters.actions.restore_fields import (
     describe_unknown_write,
     replaces_pods,
 )
-from interlock.approvals.clusters.ownership import is_pause
+from interlock.approvals.clusters.ownership import is_pause, is_paused
 from interlock.approvals.contract.context import ActionContext
 from interlock.approvals.contract.errors import ApiStatusError, Conflict, NothingToDo
 from interlock.approvals.contract.model import Preview
@@ -216,7 +216,7 @@ def survey_return(audit: AuditLog, signed_end: SignedEnd, context: ActionContext
         subject = KubeObject(document)
         if not document:
             blocked.append((reversal, f"{write.kind} {write.name} is gone"))
-        elif not reversal.is_restart and reversal.is_in_effect_on(document):
+        elif _is_back(reversal, subject):
             back_numbers |= {entry.number for entry, _ in blocked if _covers_step(reversal, entry)}
             back_numbers.add(reversal.number)
             blocked = [(entry, reason) for entry, reason in blocked if entry.number not in back_numbers]
@@ -233,12 +233,18 @@ def survey_return(audit: AuditLog, signed_end: SignedEnd, context: ActionContext
             documents[reversal.uid] = (
                 predict_object_after_write(reversal.build_write(document), document) or {}
             )
-    # An undo must leave out a step that was cancelled, and would overwrite the cancelled fields of any other.
+    # An undo must leave out a step that was cancelled.
     signed_reversals = signed_end.end.reversals
     back_numbers |= {entry.number for entry in signed_reversals} - {entry.number for entry in made_reversals}
-    foreign_numbers |= {entry.number for entry in made_reversals if entry not in signed_reversals}
     reasons = "; ".join(reason for _, reason in blocked)
     return ReturnSurvey(back_numbers, due, reasons, has_foreign_values=bool(foreign_numbers - back_numbers))
+
+
+def _is_back(reversal: Reversal, subject: KubeObject) -> bool:
+    """A pause that somebody has ended is back, whichever options they gave the sync."""
+    if is_pause(reversal.write) and not is_paused(subject):
+        return True
+    return not reversal.is_restart and reversal.is_in_effect_on(subject.raw)
 
 
 def _find_obstacle(

@@ -1,4 +1,4 @@
-"""Reads from the audit log which fields of a return later changes have set for good.
+"""Reads from the audit log which fields of a return later changes have set for good, or have written back.
 
 Threat: a return overwrites a later signed write, or a change that wrote nothing keeps a temporary value.
 Mechanism: a change's claim records the fields that it cancels. Its later records say whether each step was written.
@@ -14,11 +14,14 @@ from typing import Literal
 from pydantic import JsonValue
 
 from interlock.approvals.gate.proposal import CancelledField, End
+from interlock.approvals.gate.returned_fields import ReturnedField
 from interlock.approvals.gate.reversal import Reversal
 from interlock.core.audit.log import AuditLog
 from interlock.core.formats.canonical_json import compute_json_digest
 from interlock.core.formats.json_view import JsonView
 
+RESTART_PATH = "pods"
+"""Stands for the restart of a return, which has no field."""
 _WRITTEN_STAGES = ("made", "done", "failed")
 """A step that failed was written, and its effect was not seen."""
 
@@ -27,29 +30,48 @@ _WRITTEN_STAGES = ("made", "done", "failed")
 class Cancellations:
     """What later changes have cancelled of one return."""
 
-    field_keys: frozenset[str] = frozenset()
+    lasting_keys: frozenset[str] = frozenset()
     change_ids: tuple[str, ...] = ()
-    """The changes that wrote those fields, oldest first."""
+    """The changes that set those fields for good, oldest first."""
+    back_keys: frozenset[str] = frozenset()
+    back_id: str = ""
+    """The last change that wrote one of those fields back."""
     undecided_id: str = ""
     """A change that may still cancel a further field, because it runs or its outcome is not known."""
 
     def narrow_reversals(self, reversals: Iterable[Reversal]) -> list[Reversal]:
-        """Return what is left to send. A restart is repeated only beside a field that goes back."""
-        if not self.field_keys:
+        """Return what is left to send. A restart is repeated only for a field that goes back or was written back."""
+        cancelled_keys = self.lasting_keys | self.back_keys
+        if not cancelled_keys:
             return list(reversals)
         remaining_reversals = []
         for reversal in reversals:
-            write = reversal.write
-            place = (write.kind, write.namespace, write.name)
-            fields = tuple(
-                field
-                for field in reversal.fields
-                if _compute_field_key(reversal.number, place, field.dotted_path) not in self.field_keys
-            )
-            if fields or reversal.is_restart:
+            cancelled_fields = _select_fields(reversal, cancelled_keys)
+            if fields := tuple(field for field in reversal.fields if field not in cancelled_fields):
                 remaining_reversals.append(replace(reversal, fields=fields))
-        has_fields = any(reversal.fields for reversal in remaining_reversals)
-        return remaining_reversals if has_fields else []
+            elif reversal.is_restart:
+                remaining_reversals.append(reversal)
+        if any(reversal.fields for reversal in remaining_reversals):
+            return remaining_reversals
+        if not self.back_keys:
+            return []
+        return [
+            restart
+            for restart in remaining_reversals
+            if _compute_reversal_key(restart, RESTART_PATH) not in self.back_keys
+        ]
+
+    def list_lasting_fields(self, reversal: Reversal) -> list[ReturnedField]:
+        """Return the fields of a signed reversal that were set for good."""
+        return _select_fields(reversal, self.lasting_keys)
+
+    def list_lasting_paths(self, end: End) -> list[tuple[int, str]]:
+        """Return the step's number and the path of each field that was set for good."""
+        return [
+            (reversal.number, field.dotted_path)
+            for reversal in end.reversals
+            for field in self.list_lasting_fields(reversal)
+        ]
 
 
 def build_audit_entries(fields: Iterable[CancelledField]) -> JsonValue:
@@ -58,14 +80,18 @@ def build_audit_entries(fields: Iterable[CancelledField]) -> JsonValue:
     for field in fields:
         place = (field.target.kind, field.target.namespace, field.target.name)
         key = _compute_field_key(field.reversal, place, field.path)
-        entries.append({"origin": field.origin, "field": key, "step": field.step})
+        entries.append(
+            {"origin": field.origin, "field": key, "step": field.step, "back": field.is_written_back}
+        )
     return entries
 
 
 def read_cancellations(audit: AuditLog, end: End) -> Cancellations:
     """They are recorded for the change that wrote the fields, so they also apply after its end was moved."""
-    field_keys: set[str] = set()
+    lasting_keys: set[str] = set()
     change_ids: list[str] = []
+    back_keys: set[str] = set()
+    back_id = ""
     undecided_id_by_key: dict[str, str] = {}
     for record in audit.of_kind("change.claim", after=end.origin_record, mentioning=end.origin):
         claim = JsonView(record.body)
@@ -77,13 +103,23 @@ def read_cancellations(audit: AuditLog, end: End) -> Cancellations:
         results = _list_run_records(audit, change_id, record.seq, "succeed", "fail", "stale")
         for entry in entries:
             outcome = _judge_write(entry.get_int("step") or 0, steps, results)
-            if outcome == "written":
-                field_keys.add(entry.get_text("field"))
+            if outcome == "written" and entry.get_bool("back"):
+                back_keys.add(entry.get_text("field"))
+                back_id = change_id
+            elif outcome == "written":
+                lasting_keys.add(entry.get_text("field"))
                 change_ids.append(change_id)
             elif outcome == "undecided":
                 undecided_id_by_key[entry.get_text("field")] = change_id
-    undecided_ids = (change_id for key, change_id in undecided_id_by_key.items() if key not in field_keys)
-    return Cancellations(frozenset(field_keys), tuple(dict.fromkeys(change_ids)), next(undecided_ids, ""))
+    written_keys = lasting_keys | back_keys
+    undecided_ids = (change_id for key, change_id in undecided_id_by_key.items() if key not in written_keys)
+    return Cancellations(
+        lasting_keys=frozenset(lasting_keys),
+        change_ids=tuple(dict.fromkeys(change_ids)),
+        back_keys=frozenset(back_keys),
+        back_id=back_id,
+        undecided_id=next(undecided_ids, ""),
+    )
 
 
 def _judge_write(
@@ -111,6 +147,15 @@ def _list_run_records(audit: AuditLog, change_id: str, claim_seq: int, *events: 
     ]
     records.sort(key=lambda record: record.seq)
     return [JsonView(record.body) for record in records if record.body.get("change") == change_id]
+
+
+def _select_fields(reversal: Reversal, keys: frozenset[str]) -> list[ReturnedField]:
+    return [field for field in reversal.fields if _compute_reversal_key(reversal, field.dotted_path) in keys]
+
+
+def _compute_reversal_key(reversal: Reversal, path: str) -> str:
+    write = reversal.write
+    return _compute_field_key(reversal.number, (write.kind, write.namespace, write.name), path)
 
 
 def _compute_field_key(reversal_number: int, place: tuple[str, str, str], path: str) -> str:

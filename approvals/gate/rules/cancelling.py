@@ -2,6 +2,7 @@
 
 Threat: somebody makes a temporary value last with fewer signatures than a request to keep it needs.
 Mechanism: the proposal names each such field, and falls under the rules of that request. The executor looks again.
+A field that is only written back needs nothing more, and `writing_back` decides which that is.
 Guarantee: a change cancels only what its signers saw, and never the end of a pause of Argo CD or Flux.
 
 What a task, a sync or a merged pull request writes is not known here.
@@ -12,7 +13,6 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 from contextlib import suppress
 from dataclasses import replace
-from itertools import product
 from typing import Any
 
 from interlock.approvals.clusters.actions.end_change import KEEP_ACTION
@@ -21,10 +21,11 @@ from interlock.approvals.contract.action import Action
 from interlock.approvals.contract.context import ActionContext, ObservedState
 from interlock.approvals.contract.model import ActionArgs, Target
 from interlock.approvals.contract.writes import Patch, predict_object_after_write
-from interlock.approvals.gate.proposal import CancelledField, End, Proposal
+from interlock.approvals.gate.decisions import Signer
+from interlock.approvals.gate.proposal import CancelledField, End, Proposal, list_lasting_fields
 from interlock.approvals.gate.returned_fields import ReturnedField
 from interlock.approvals.gate.reversal import Reversal
-from interlock.approvals.gate.rules.cancelled_fields import read_cancellations
+from interlock.approvals.gate.rules.cancelled_fields import RESTART_PATH, read_cancellations
 from interlock.approvals.gate.rules.end_order import (
     AwaitedEnd,
     is_overlap,
@@ -36,7 +37,8 @@ from interlock.approvals.gate.rules.end_order import (
     open_paused_deployers,
     require_end_within_pause,
 )
-from interlock.approvals.gate.rules.ends import EndPlan, list_implied_actions
+from interlock.approvals.gate.rules.ends import RESTART_ACTION, EndPlan, list_implied_actions
+from interlock.approvals.gate.rules.writing_back import SetField, mark_written_back
 from interlock.approvals.gate.store import ChangeStore
 from interlock.approvals.gate.targets import (
     Operation,
@@ -55,9 +57,17 @@ from interlock.core.text.wording import join_first_names
 
 
 def list_cancelled_fields(
-    action: Action[Any], args: ActionArgs, context: ActionContext, change_store: ChangeStore
+    action: Action[Any],
+    args: ActionArgs,
+    context: ActionContext,
+    change_store: ChangeStore,
+    *,
+    signer: Signer | None,
 ) -> tuple[CancelledField, ...]:
-    """Return the fields that the change sets for good and that are to go back. Raises what its preview raises."""
+    """Return the fields that the change sets and that are to go back. Raises what its preview raises.
+
+    Only a prediction, which grants nothing, has no signer.
+    """
     if args.until or context.is_return or isinstance(action, PullRequestAction):
         return ()
     targets = {operation.target for operation in list_requested_operations(action.name, args)}
@@ -72,18 +82,27 @@ def list_cancelled_fields(
     observed_steps: Sequence[tuple[SequenceStep, ObservedState]] = [(SequenceStep(0, action, args), observed)]
     if isinstance(observed, ObservedSequence):
         observed_steps = observed.steps
-    cancelled_fields = []
-    for other, (step, state) in product(awaited_ends, observed_steps):
-        for reversal in _list_cancellable_reversals(change_store, other):
+    reversals = [
+        (other, reversal)
+        for other in awaited_ends
+        for reversal in _list_cancellable_reversals(change_store, other)
+    ]
+    cancelled_fields: list[CancelledField] = []
+    for step, state in observed_steps:
+        set_fields = []
+        for other, reversal in reversals:
             if (step.target, state.object.uid) != (reversal.build_target(args.cluster), reversal.uid):
                 continue
+            if _is_restart_after_write_back(step, other, reversal, cancelled_fields):
+                restart = _name_field(other, reversal, RESTART_PATH, step.target, step.number)
+                cancelled_fields.append(replace(restart, is_written_back=True))
             changed_fields = [field for field in reversal.fields if _changes_field(step, state, field)]
             other_fields = [field for field in reversal.fields if field not in changed_fields]
             repeated_fields = [field for field in other_fields if _repeats_field(step, state, field)]
             if repeated_fields:
                 _reject_paused_object(state.object, context, change_store, args.cluster)
-            for field in (*changed_fields, *repeated_fields):
-                cancelled_fields.append(_name_field(other, reversal, field, step.target, step.number))
+            set_fields += [SetField(other, reversal, field) for field in (*changed_fields, *repeated_fields)]
+        cancelled_fields += _name_set_fields(set_fields, step, state, change_store, signer)
     return tuple(cancelled_fields)
 
 
@@ -100,30 +119,31 @@ def list_fields_cancelled_by_keep(
             target = reversal.build_target(cluster)
             for field in reversal.fields:
                 if any(is_overlap((target, field.dotted_path), kept_field) for kept_field in kept_fields):
-                    cancelled_fields.append(_name_field(other, reversal, field, target, 0))
+                    cancelled_fields.append(_name_field(other, reversal, field.dotted_path, target, 0))
     return tuple(cancelled_fields)
 
 
 def allow_same_values(context: ActionContext, cancelled_fields: Iterable[CancelledField]) -> ActionContext:
     """Return the context in which a write that cancels a return need not change a value."""
-    return _open_targets(context, (field.target for field in cancelled_fields))
+    return _open_targets(context, (field.target for field in list_lasting_fields(cancelled_fields)))
 
 
 def add_cancellations(
     plan: EndPlan, cancelled_fields: tuple[CancelledField, ...], change_store: ChangeStore
 ) -> EndPlan:
-    """Return the plan with a warning for each return, and under the rules for keeping each of those changes."""
+    """Return the plan with a warning for each return, and under the rules for keeping what it outlasts."""
     if not cancelled_fields:
         return plan
     originals = _load_originals(change_store, cancelled_fields)
     assessment = plan.preview.assessment
-    implied_actions = set(assessment.implied_actions)
+    keep_actions: set[ImpliedAction] = set()
     for original in originals:
-        implied_actions.update(list_implied_actions(original))
-        implied_actions.add(ImpliedAction(KEEP_ACTION, original.risk, original.target.namespace))
+        keep_actions.update(list_implied_actions(original))
+        keep_actions.add(ImpliedAction(KEEP_ACTION, original.risk, original.target.namespace))
     assessment = replace(
         assessment,
-        implied_actions=tuple(sorted(implied_actions)),
+        implied_actions=tuple(sorted(keep_actions.union(assessment.implied_actions))),
+        inherited_actions=tuple(sorted(keep_actions.difference(assessment.implied_actions))),
         min_quorum=max([assessment.min_quorum, *(original.min_quorum for original in originals)]),
     )
     warnings = _describe_cancellations(change_store, cancelled_fields)
@@ -140,8 +160,12 @@ def add_cancellations(
 def describe_unsigned_cancellation(proposal: Proposal, cancelled_fields: Iterable[CancelledField]) -> str:
     """Say which return the change would cancel now beyond what was signed, or return ''."""
     for field in cancelled_fields:
-        if field not in proposal.cancels:
-            return f"it would now cancel the return of {field.path} by {field.change}, which its card does not say"
+        # The signatures for setting a field for good also cover writing it back, but not the other way round.
+        if field not in proposal.cancels and replace(field, is_written_back=False) not in proposal.cancels:
+            return (
+                f"it would now cancel the return of {field.path} by {field.change}, "
+                "which its card does not say; request it again"
+            )
     return ""
 
 
@@ -166,16 +190,44 @@ def _list_cancellable_reversals(change_store: ChangeStore, other: AwaitedEnd) ->
 
 
 def _name_field(
-    other: AwaitedEnd, reversal: Reversal, field: ReturnedField, target: Target, step_number: int
+    other: AwaitedEnd, reversal: Reversal, path: str, target: Target, step_number: int
 ) -> CancelledField:
     return CancelledField(
         change=other.id,
         origin=other.end.origin,
         reversal=reversal.number,
         target=target,
-        path=field.dotted_path,
+        path=path,
         step=step_number,
     )
+
+
+def _name_set_fields(
+    set_fields: Sequence[SetField],
+    step: SequenceStep,
+    observed: ObservedState,
+    change_store: ChangeStore,
+    signer: Signer | None,
+) -> list[CancelledField]:
+    if not set_fields:
+        return []
+    before = normalize_object(observed.object.raw)
+    after = _predict_content(step, observed)
+    named_fields = []
+    for entry in mark_written_back(set_fields, change_store, signer, before=before, after=after):
+        named_field = _name_field(
+            entry.owner, entry.reversal, entry.field.dotted_path, step.target, step.number
+        )
+        named_fields.append(replace(named_field, is_written_back=entry.is_written_back))
+    return named_fields
+
+
+def _is_restart_after_write_back(
+    step: SequenceStep, other: AwaitedEnd, reversal: Reversal, earlier_fields: Sequence[CancelledField]
+) -> bool:
+    """Return whether the step makes the restart that the return would repeat, as an undo does."""
+    is_after_write_back = any(field.is_written_back and field.change == other.id for field in earlier_fields)
+    return reversal.is_restart and step.action.name == RESTART_ACTION and is_after_write_back
 
 
 def _changes_field(step: SequenceStep, observed: ObservedState, field: ReturnedField) -> bool:
@@ -213,22 +265,27 @@ def _reject_paused_object(
 def _load_originals(change_store: ChangeStore, fields: Sequence[CancelledField]) -> tuple[Proposal, ...]:
     """The origin's own row counts too, because a forged row could name it and claim weaker rules."""
     originals = []
-    for change_id in sorted({field.change for field in fields} | {field.origin for field in fields}):
+    change_ids = {
+        change_id for field in list_lasting_fields(fields) for change_id in (field.change, field.origin)
+    }
+    for change_id in sorted(change_ids):
         with suppress(NotFound, PolicyDenied):
             originals.append(change_store.read_row(change_id).load_proposal())
     return tuple(originals)
 
 
 def _describe_cancellations(change_store: ChangeStore, fields: Sequence[CancelledField]) -> list[str]:
+    paths_by_return: dict[tuple[str, Target, bool], list[str]] = {}
+    for field in fields:
+        if field.path != RESTART_PATH:
+            paths_by_return.setdefault((field.change, field.target, field.is_written_back), []).append(
+                field.path
+            )
     warnings = []
-    for change_id, target in dict.fromkeys((field.change, field.target) for field in fields):
-        paths = dict.fromkeys(
-            field.path for field in fields if (field.change, field.target) == (change_id, target)
-        )
+    for (change_id, target, is_written_back), paths in paths_by_return.items():
+        subject = f"{join_first_names([*dict.fromkeys(paths)], len(paths))} of {target.name}"
+        effect = f"sets {subject} back early" if is_written_back else f"cancels the return of {subject}"
         ending = change_store.read_row(change_id).ending
         time_text = f" at {ending.at:%Y-%m-%d %H:%M} UTC" if ending else ""
-        warnings.append(
-            f"it cancels the return of {join_first_names([*paths], len(paths))} of {target.name}, "
-            f"which {change_id} was to set back{time_text}"
-        )
+        warnings.append(f"it {effect}, which {change_id} was to set back{time_text}")
     return warnings

@@ -199,7 +199,8 @@ class EffectivePolicy:
                 raise Unreachable(f"the policy could not decide whether {person.id} may sign {scope.action}")
             if not decision.allowed and decision.rule not in _RULES_OF_NO_PERMIT:
                 return False
-        return self.is_allowed(person.id, "request", scope)
+        # Whoever signs alone needs every right that a request to keep the cancelled changes needs.
+        return self.is_allowed(person.id, "request", replace(scope, inherited_actions=()))
 
     def require_allowed(self, principal: Principal, act: Act, scope: ActionScope) -> None:
         """Raise PolicyDenied, naming the rule, unless the policy allows the principal to perform `act` in
@@ -251,23 +252,29 @@ class ActionScope:
     min_quorum: int = 1
     step_count: int = 1
     is_routine: bool = False
+    inherited_actions: tuple[ImpliedAction, ...] = ()
+    """As in `Proposal`: the implied actions that the requester need not be allowed to request."""
 
     def list_authz_requests(self, act: Act) -> list[AuthzRequest]:
         """Build the requests for the action and for each implied action. The policy must allow them all."""
         implied_scopes = [
             ActionScope(implied.action, implied.risk, self.cluster, implied.namespace)
             for implied in self.implied_actions
+            if act != "request" or implied not in self.inherited_actions
         ]
         return [scope.build_authz_request(act) for scope in (self, *implied_scopes)]
 
     def apply_assessment(self, assessment: Assessment) -> ActionScope:
         """Return the scope with what a preview found."""
         implied_actions = tuple(sorted({*self.implied_actions, *assessment.implied_actions}))
+        own_actions = set(assessment.implied_actions).difference(assessment.inherited_actions)
+        inherited_actions = {*self.inherited_actions, *assessment.inherited_actions} - own_actions
         excludes_routine = assessment.exceeds_routine_growth or has_excluding_finding(assessment.findings)
         return replace(
             self,
             risk=assessment.raise_risk(self.risk),
             implied_actions=implied_actions,
+            inherited_actions=tuple(sorted(inherited_actions)),
             min_quorum=max(self.min_quorum, assessment.min_quorum),
             step_count=max(self.step_count, assessment.step_count),
             is_routine=self.is_routine and not excludes_routine,
@@ -290,6 +297,7 @@ def build_action_scope(proposal: Proposal) -> ActionScope:
         cluster=target.cluster,
         namespace=target.namespace,
         implied_actions=proposal.implied_actions,
+        inherited_actions=proposal.inherited_actions,
         min_quorum=proposal.min_quorum,
         step_count=proposal.step_count,
         is_routine=proposal.routine,

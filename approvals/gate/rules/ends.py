@@ -20,13 +20,13 @@ from interlock.approvals.clusters.actions.restore_fields import (
 )
 from interlock.approvals.clusters.assessment import assess_written_objects
 from interlock.approvals.clusters.edits.content import read_content, redact_object
-from interlock.approvals.clusters.ownership import PAUSE_ACTION, is_deployer_paused, is_pause
+from interlock.approvals.clusters.ownership import PAUSE_ACTION, RESUME_ACTION, is_deployer_paused, is_pause
 from interlock.approvals.contract.action import Action
 from interlock.approvals.contract.context import ActionContext, ObservedState
 from interlock.approvals.contract.errors import ManagedByGitOps, NothingToDo
 from interlock.approvals.contract.model import ActionArgs, Assessment, ObjectVersions, Preview, Target
 from interlock.approvals.contract.writes import Patch
-from interlock.approvals.gate.proposal import CancelledField, End, Proposal
+from interlock.approvals.gate.proposal import CancelledField, End, Proposal, list_lasting_fields
 from interlock.approvals.gate.reversal import Reversal, build_reversal
 from interlock.approvals.gate.rules.end_order import (
     iter_awaited_ends,
@@ -56,7 +56,7 @@ from interlock.core.redaction import Redactor
 from interlock.core.text.wording import format_count
 
 MAX_END_DISTANCE = timedelta(days=7)
-_RESTART_ACTION = "rollout-restart"
+RESTART_ACTION = "rollout-restart"
 _ROLLBACKS = ("rollout-undo", "restore-version", "set-image")
 _COUNT_FIELDS = ("replicas", "minReplicas", "maxReplicas")
 _SECONDS_BY_UNIT = {"day": 86400, "hour": 3600, "minute": 60, "second": 1}
@@ -98,8 +98,8 @@ class EndPlan:
         if kept := self.kept_card:
             card = replace(card, differences=kept.differences)
             return_differences = kept.return_differences
-        if self.cancelled_fields and not card.differences:
-            paths = dict.fromkeys(entry.path for entry in self.cancelled_fields)
+        paths = dict.fromkeys(entry.path for entry in list_lasting_fields(self.cancelled_fields))
+        if paths and not card.differences:
             texts = (
                 redactor.clean_text(escape_invisible_chars(f"{path} keeps its present value for good"))
                 for path in paths
@@ -139,14 +139,11 @@ def preview_among_ends(
 ) -> tuple[Preview, tuple[Target, ...]]:
     """Preview a change, and return the deployers whose pause by another change it needs."""
     try:
-        return preview_change(context), ()
+        preview = preview_change(context)
     except NothingToDo as error:
-        targets = {step.target for step in _list_steps(action, args)}
-        for other in sorted(iter_awaited_ends(change_store, args.cluster), key=lambda other: other.at):
-            if any(target in targets for target, _ in other.fields):
-                error.message += f", but {other.id} on it goes back at {other.at:%Y-%m-%d %H:%M} UTC"
-                error.args, error.hint = (error.message,), "to keep that change, request keep-change"
-                break
+        if next_return := describe_next_return(action, args, change_store):
+            error.message += f", but {next_return}"
+            error.args, error.hint = (error.message,), "to keep that change, request keep-change"
         raise
     except ManagedByGitOps:
         deployers = [
@@ -154,6 +151,9 @@ def preview_among_ends(
         ]
         if not deployers or _find_endless_step(_list_steps(action, args)):
             raise
+    else:
+        warnings = (*_describe_ended_pauses(action, args, change_store), *preview.warnings)
+        return replace(preview, warnings=warnings), ()
     preview = preview_change(open_paused_deployers(context, deployers))
 
     def is_needed(deployer: Target) -> bool:
@@ -163,6 +163,26 @@ def preview_among_ends(
     pauses = list_live_pauses(change_store, args.cluster, is_needed)
     require_end_within_pause(pauses, args.until)
     return preview, tuple(deployer for pause in pauses for deployer in pause.deployers)
+
+
+def describe_next_return(action: Action[Any], args: ActionArgs, change_store: ChangeStore) -> str:
+    """Say which change of the request's objects goes back next, or return ''."""
+    targets = {step.target for step in _list_steps(action, args)}
+    for other in sorted(iter_awaited_ends(change_store, args.cluster), key=lambda other: other.at):
+        if any(target in targets for target, _ in other.fields):
+            return f"{other.id} on it goes back at {other.at:%Y-%m-%d %H:%M} UTC"
+    return ""
+
+
+def _describe_ended_pauses(action: Action[Any], args: ActionArgs, change_store: ChangeStore) -> list[str]:
+    resumed_targets = {step.target for step in _list_steps(action, args) if step.action.name == RESUME_ACTION}
+    if not resumed_targets:
+        return []
+    return [
+        f"it ends the pause of {deployer.name}, which {pause.id} was to hold until {pause.at:%Y-%m-%d %H:%M} UTC"
+        for pause in list_live_pauses(change_store, args.cluster, resumed_targets.__contains__)
+        for deployer in pause.deployers
+    ]
 
 
 def require_possible_end(action: Action[Any], args: ActionArgs) -> None:
@@ -186,7 +206,7 @@ def require_possible_end(action: Action[Any], args: ActionArgs) -> None:
 
 
 def _find_endless_step(steps: Sequence[SequenceStep]) -> SequenceStep | None:
-    if all(step.action.name == _RESTART_ACTION for step in steps):
+    if all(step.action.name == RESTART_ACTION for step in steps):
         return steps[0]
     return next((step for step in steps if step.action.name in _ROLLBACKS or not step.action.can_end), None)
 
@@ -215,7 +235,7 @@ def plan_end(
         with name_step_in_errors(step.number, is_named=isinstance(args, SequenceArgs)):
             returns.append(_plan_step_return(step, write, versions, uid, context))
     # Pods must start after their configuration is back, and Git takes over after both.
-    order = {_RESTART_ACTION: 1, PAUSE_ACTION: 2}
+    order = {RESTART_ACTION: 1, PAUSE_ACTION: 2}
     returns.sort(key=lambda entry: (order.get(entry.step.action.name, 0), -entry.step.number))
     findings = tuple(finding for entry in returns for finding in entry.findings)
     if len(preview.net_versions) < len(returns):  # Small steps on one object can add up to a harm.
@@ -282,7 +302,7 @@ def _plan_step_return(
     earlier, written = versions
     _require_storable_values(write, versions)
     reversal = build_reversal(step.number, write, uid=uid, earlier=earlier, written=written)
-    if step.action.name == _RESTART_ACTION:
+    if step.action.name == RESTART_ACTION:
         reversal = replace(reversal, write=write, fields=())
     subject = KubeObject({**written, "metadata": {**JsonView(written).get_child("metadata").raw, "uid": uid}})
     revisions = list_workload_revisions(reversal, subject, context)

@@ -17,7 +17,7 @@ from sqlalchemy import Connection
 
 from interlock.approvals.contract.model import ObjectVersions, Preview
 from interlock.approvals.gate.decisions import Approver, Decision
-from interlock.approvals.gate.proposal import Proposal
+from interlock.approvals.gate.proposal import Proposal, list_lasting_fields
 from interlock.approvals.gate.rules.checks import (
     ProposalInvalid,
     can_sign_alone,
@@ -112,9 +112,9 @@ def require_night_permission(
     if rule is None:
         raise PolicyDenied("the policy has no night rule", rule=NIGHT_RULE)
     proposal, person_id = attempt.proposal, attempt.person_id
-    if proposal.cancels:
+    if lasting_fields := list_lasting_fields(proposal.cancels):
         raise PolicyDenied(
-            f"the night rule does not apply: the change cancels a return of {proposal.cancels[0].change}",
+            f"the night rule does not apply: the change cancels a return of {lasting_fields[0].change}",
             rule=NIGHT_RULE,
             hint="somebody else decides; or request it with `until`",
         )

@@ -184,6 +184,8 @@ def require_signed_return(audit: AuditLog, proposal: Proposal, signed_end: Signe
     )
     if not is_signed and cancellations.change_ids:
         raise ProposalInvalid(f"{cancellations.change_ids[-1]} has set one of its fields for good", "stale")
+    if not is_signed and cancellations.back_id:
+        raise ProposalInvalid(f"{cancellations.back_id} has set one of its fields back", "stale")
     if not is_signed:
         raise ProposalInvalid(f"this is not the return that was signed with {proposal.returns}", "revoke")
     if list_sent_numbers(audit, signed_end.proposal, except_digest=proposal.digest).intersection(numbers):

@@ -334,7 +334,7 @@ explained:
   "require_possible_end: if JsonView(args.model_dump(mode=\"json\")).get_text(\"arguments\", \"until\"):: 'json' -> 'XXjson'": *text
   "plan_end: for step, write, versions, uid in zip(: without strict=True": a preview has one write, version and uid for each step
   "plan_end: _list_steps(action, args), preview.writes, preview.versions, uids, strict=True: True -> False": a preview has one write, version and uid for each step
-  "plan_end: order = {_RESTART_ACTION: 1, PAUSE_ACTION: 2}: 2 -> 3": only the order of the numbers counts
+  "plan_end: order = {RESTART_ACTION: 1, PAUSE_ACTION: 2}: 2 -> 3": only the order of the numbers counts
   "_plan_step_return: stopped_pods=(subject.get_int(\"spec\", \"replicas\") or 0) if is_stopped else 0,: subject.get_int('spec', 'replicas') or 0 -> subject.get_int('spec', 'replicas')": the API server gives every workload that can be scaled a count
   "_plan_step_return: stopped_pods=(subject.get_int(\"spec\", \"replicas\") or 0) if is_stopped else 0,: 0 -> 1": the API server gives every workload that can be scaled a count
   "_require_storable_values: build_reversal(0, write, uid=\"\", earlier=read_object(earlier), written=read_object(written)): 0 -> 1": the number and the uid of these reversals are not compared

@@ -283,8 +283,10 @@ def _render_subject(change: Change, card: Card, summary: RequestSummary, view: C
     kept_change = view.original if change.keeps else None
     if kept_change is None or kept_change.card is None:
         return render_tag("h2", "What changes", id="card") + _render_differences(card, summary)
-    kept_summary = summarize_request(kept_change, view.site.names)
-    return render_tag("h2", "What stays", id="card") + _render_differences(kept_change.card, kept_summary)
+    # The keep's own card lacks the fields that a later change has set for good.
+    kept_card = replace(kept_change.card, differences=card.differences)
+    kept_summary = summarize_request(replace(kept_change, card=kept_card), view.site.names)
+    return render_tag("h2", "What stays", id="card") + _render_differences(kept_card, kept_summary)
 
 
 def _list_warnings(change: Change, card: Card) -> list[str]:

@@ -2,6 +2,7 @@
 
 The model watches the cluster. A write of a return must be the exact reverse of a write that it saw, once.
 It must not touch a field that a later signed change has set for good, also after a backup was restored.
+A change that writes back the newest temporary value needs no keep, and the returns beneath it are still owed.
 """
 
 from __future__ import annotations
@@ -9,7 +10,7 @@ from __future__ import annotations
 import threading
 from collections import Counter
 from contextlib import ExitStack, suppress
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from datetime import datetime, timedelta
 from random import Random
 from unittest.mock import patch
@@ -24,7 +25,7 @@ from interlock.approvals.gate.own_writes import StoredOwnWrites
 from interlock.approvals.gate.reversal import Reversal
 from interlock.approvals.gate.review import end_schedule, returns
 from interlock.approvals.gate.review.restored import restore_backup
-from interlock.approvals.gate.rules import cancelled_fields, signed_return
+from interlock.approvals.gate.rules import cancelled_fields, cancelling, signed_return
 from interlock.core.clock import format_stored_time, parse_time
 from interlock.core.clusters.object_diff import diff_objects, normalize_object
 from interlock.core.errors import InterlockError
@@ -59,6 +60,7 @@ WEIGHTS = {
     "outlast": 5,
     "outlast_with_earlier_request": 1,
     "undo_lasting": 1,
+    "write_back": 2,
     "back_up": 1,
     "restore": 2,
 }
@@ -74,7 +76,7 @@ class Write:
     written: object
     is_returned: bool = False
     is_outlasted: bool = False
-    """Whether a later signed change has set the field for good."""
+    """Whether a later signed change has set the field for good, or has written it back."""
 
 
 @dataclass
@@ -216,6 +218,25 @@ class ReturnMachine(RuleBasedStateMachine):
             undo = self.gate.request_undo(change)
             self.set_fields[undo.id] = self.set_fields[change.id]
             self.gate.run_change(undo)
+
+    def write_back(self, number):
+        """A second temporary change lies on the first, and is undone, or its earlier value is requested."""
+        count = self.gate.count_replicas()
+        self.make_timed(build_scale("ranker", count + 1), minutes=120, twist_number=0)
+        self.make_timed(build_scale("ranker", count + 2), minutes=30, twist_number=0)
+        path = ("spec", "replicas")
+        awaited_writes = self.list_awaited_writes(RANKER, path)
+        if not awaited_writes:
+            return
+        if number % 2:
+            change = self.request_lasting(RANKER, path, awaited_writes[-1].earlier, Random(number))
+        else:
+            case = next(case for case in reversed(self.cases.values()) if awaited_writes[-1] in case.writes)
+            change = self.gate.request_undo(case)
+            self.set_fields[change.id] = [(RANKER, path)]
+        if change and change.state == "PROPOSED":
+            self.gate.run_change(change)
+            self.work(0)
 
     def back_up(self, number):
         """The backup may hold a return that is requested, approved or claimed."""
@@ -435,7 +456,7 @@ class ReturnMachine(RuleBasedStateMachine):
         if proposal.id in self.set_fields:
             for set_key, path in self.set_fields[proposal.id]:
                 if set_key == key:
-                    self.tally["outlasted writes"] += mark_outlasted(self.writes, key, path)
+                    self.check_lasting_field(proposal, key, path, fields)
             return
         if not proposal.returns:
             case = self.cases[proposal.id]
@@ -449,6 +470,40 @@ class ReturnMachine(RuleBasedStateMachine):
         self.tally["returned writes"] += 1
         for path, written, earlier in fields:
             self.check_returned_field(proposal, key, (path, earlier, written))
+
+    def list_awaited_writes(self, key, path):
+        """Return the writes of this field that are still to go back, oldest first."""
+        awaited_writes = [
+            write
+            for case in self.cases.values()
+            if not case.is_kept and (ending := self.gate.reload(case).ending) and ending.is_awaited
+            for write in case.writes
+            if (write.key, write.path) == (key, path) and not (write.is_returned or write.is_outlasted)
+        ]
+        return [write for write in self.writes if write in awaited_writes]
+
+    def check_lasting_field(self, proposal, key, path, changed_fields):
+        awaited_writes = self.list_awaited_writes(key, path)
+        new_values = [after for changed_path, _, after in changed_fields if changed_path == path]
+        needs_keep = any(implied.action == "keep-change" for implied in proposal.implied_actions)
+        is_written_back = bool(awaited_writes) and new_values == [awaited_writes[-1].earlier]
+        # A row that somebody made due again may raise what a change needs.
+        is_rewound = any(case.is_rewound for case in self.cases.values())
+        if is_written_back and not (needs_keep and is_rewound):
+            self.tally["written back"] += 1
+            awaited_writes[-1].is_outlasted = True
+            cancelled_ids = {entry.change for entry in proposal.cancels}
+            cancelled_writes = [
+                write for id in cancelled_ids & {*self.cases} for write in self.cases[id].writes
+            ]
+            if any(write in cancelled_writes for write in awaited_writes[:-1]):
+                self.violations.append("a change that wrote a value back cancelled a return beneath it")
+            if needs_keep:
+                self.violations.append("a change that only wrote a value back was rated as a keep")
+            return
+        if awaited_writes and new_values and not needs_keep:
+            self.violations.append("a change outlasted a return without the signatures of a keep")
+        self.tally["outlasted writes"] += mark_outlasted(self.writes, key, path)
 
     def check_returned_field(self, proposal, key, reverse_field):
         case = self.cases[proposal.returns]
@@ -515,6 +570,11 @@ def list_pause_first(audit, signed_end, list_reversals=signed_return.list_made_r
     return list_reversals(audit, signed_end)[::-1]
 
 
+def mark_all_written_back(set_fields, *args, mark=cancelling.mark_written_back, **options):
+    is_written_back = any(entry.is_written_back for entry in mark(set_fields, *args, **options))
+    return [replace(entry, is_written_back=is_written_back) for entry in set_fields]
+
+
 def accept_return(
     self, row, proposal, *args, check=preflight.PreflightValidator._require_still_approved, **options
 ):
@@ -561,6 +621,10 @@ RETURN_BUGS = {
     "return-unwritten": (
         "a later change cancels a return without having written",
         replace_function((cancelled_fields, "_judge_write", lambda *_: "written")),
+    ),
+    "return-beneath": (
+        "a change that writes one value back also cancels the returns beneath it",
+        replace_function((cancelling, "mark_written_back", mark_all_written_back)),
     ),
     "return-grown": (
         "a change that was proposed earlier runs without naming the return",
