@@ -64,6 +64,14 @@ def test_what_is_read_is_what_the_reader_may_see(world: World) -> None:
         world.change_client.get(world.who("ana"), "chg-none")
 
 
+@pytest.mark.parametrize("action", ["keep-change", "end-change"])
+def test_a_refusal_does_not_name_the_namespace_of_a_hidden_change(world: World, action: str) -> None:
+    change = world.scale("ana")
+    with pytest.raises(PolicyDenied) as refusal:
+        world.change_client.request_change(world.who("eve"), action, {"change": change.id}, reason="x")
+    assert change.namespace not in f"{refusal.value.message} {refusal.value.hint}"
+
+
 def test_a_secret_in_a_reason_or_an_argument_is_not_shown(world: World) -> None:
     secret = "gh" + "p_" + "a1B2c3D4e5F6g7H8i9J0k1L2m3N4o5P6q7R8"
     given = {"cluster": "prod", "namespace": "shop", "kind": "Deployment", "name": "web"}

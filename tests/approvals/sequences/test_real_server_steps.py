@@ -7,6 +7,7 @@ from dataclasses import replace
 
 import pytest
 
+from interlock.approvals.edit_settings import STARTING_KINDS, EditSettings
 from interlock.core.store import open_default_sqlite_store
 from tests.support.acting.stage import NAME, roll, workload
 from tests.support.database.migrated import migrated
@@ -40,3 +41,23 @@ def test_steps_that_each_rewrite_the_containers_send_their_signed_writes(
         container = stage.object("deployments.apps", "web")["spec"]["template"]["spec"]["containers"][0]
     assert change.state == "SUCCEEDED", change.note
     assert (container["image"], container["resources"]["requests"]) == ("app:1", {"cpu": "500m"})
+
+
+def test_another_spelling_of_a_temporary_quantity_makes_it_last(kube_cluster, kube_namespace, tmp_path):
+    with (
+        real_stage(kube_cluster, kube_namespace) as stage,
+        closing(open_default_sqlite_store(migrated(tmp_path))) as store,
+    ):
+        stage.edits = EditSettings(kinds=STARTING_KINDS)
+        target = stage.named(kind="Deployment", name=workload(stage, replicas=0))
+
+        def build_edit(memory):
+            container = {"name": "app", "resources": {"limits": {"memory": memory}}}
+            return {**target, "fields": {"spec": {"template": {"spec": {"containers": [container]}}}}}
+
+        with closing(StepsWorld(store, tmp_path, stage)) as gate:
+            gate.done(gate.ask("patch-object", build_edit("128Mi")))
+            gate.done(gate.ask("patch-object", {**build_edit("1Gi"), "until": "2h"}))
+            change = gate.done(gate.ask("patch-object", build_edit("1024Mi")))
+    assert change.state == "SUCCEEDED", change.note
+    assert change.outcome.inverse["action"] is None

@@ -5,6 +5,7 @@ from dataclasses import replace
 import pytest
 
 from interlock.approvals.gate.review.remaining_undo import build_undo_columns
+from interlock.approvals.gate.rules.cancelled_fields import Cancellations
 from tests.support.gate.ends import build_scale, build_steps, open_end_gate
 
 gate = pytest.fixture(open_end_gate)
@@ -15,7 +16,7 @@ def test_only_a_finished_sequence_with_steps_that_are_back_gets_a_narrower_undo(
     row = gate.change_store.get(change.id)[0]
     inverse = row.outcome["inverse"]
     inverse = inverse | {"args": inverse["args"] | {"steps": inverse["args"]["steps"][:1]}}
-    assert build_undo_columns(row, row, {1}) == {
+    assert build_undo_columns(row, row, {1}, Cancellations()) == {
         "intent": row.intent | {"inverse": inverse},
         "outcome": row.outcome | {"inverse": inverse},
     }
@@ -27,4 +28,4 @@ def test_only_a_finished_sequence_with_steps_that_are_back_gets_a_narrower_undo(
         (replace(row, intent=None), row, {1}),
         (replace(row, outcome=None), row, {1}),
     ):
-        assert build_undo_columns(*arguments) == {}
+        assert build_undo_columns(*arguments, Cancellations()) == {}
