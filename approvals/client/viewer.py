@@ -3,12 +3,12 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Collection, Sequence
+from collections.abc import Callable, Collection, Sequence
 from contextlib import suppress
 from dataclasses import replace
 from functools import partial
 from operator import attrgetter
-from typing import cast
+from typing import cast, override
 
 from pydantic import JsonValue
 
@@ -26,9 +26,11 @@ from interlock.approvals.client.remaining_approvers import (
 from interlock.approvals.contract.model import (
     Risk,
 )
+from interlock.approvals.gate.decisions import SignedDecision
 from interlock.approvals.gate.endings import Ending
 from interlock.approvals.gate.holds import read_holding_messages
 from interlock.approvals.gate.proposal import parse_and_verify_proposal, parse_stored_request
+from interlock.approvals.gate.rules.cancelled_fields import read_cancellations
 from interlock.approvals.gate.rules.checks import collect_counted_approvers, describe_missing_approvals
 from interlock.approvals.gate.rules.effective_policy import ActionScope, EffectivePolicy, PolicyLoader
 from interlock.approvals.gate.states import State
@@ -42,6 +44,7 @@ from interlock.approvals.record.reader import ChangeReader
 from interlock.approvals.record.undo_links import list_claimed_originals
 from interlock.approvals.record.view import UNFINISHED_STATES, build_change_view
 from interlock.approvals.record.withdrawals import REPLACE_EVENT
+from interlock.approvals.record.written_paths import omit_differences
 from interlock.core.authorization import authorize
 from interlock.core.clock import format_stored_time
 from interlock.core.errors import BadInput, InterlockError, NotFound, PolicyDenied, UnknownName
@@ -86,6 +89,34 @@ class ChangeViewer(ChangeReader):
         )
         change = self.hide_foreign_ids(self.reveal_reason(change, [principal]), [principal])
         return self.add_waiting_details(change, shows_names=is_private_view(principal))
+
+    @override
+    def _build_redacted_change(
+        self,
+        row: ChangeRow,
+        decisions: Sequence[SignedDecision],
+        can_read_source: Callable[[SourceAccess], bool] = lambda _: False,
+        *,
+        shows_addresses: bool = False,
+        may_be_undone: bool = True,
+    ) -> Change:
+        change = super()._build_redacted_change(
+            row, decisions, can_read_source, shows_addresses=shows_addresses, may_be_undone=may_be_undone
+        )
+        return self._omit_cancelled_returns(change, row)
+
+    def _omit_cancelled_returns(self, change: Change, row: ChangeRow) -> Change:
+        """The card stays sealed as it was signed. Its readers see no return of a field that was set for good."""
+        ending = change.moved_ending or change.ending
+        if change.card is None or ending is None or not ending.cancelled_by:
+            return change
+        try:
+            end = row.load_proposal().end
+        except PolicyDenied:  # Anyone who can insert rows can store any content.
+            return change
+        paths = read_cancellations(self._change_store.audit, end).list_lasting_paths(end) if end else []
+        return_differences = omit_differences(change.card.return_differences, paths)
+        return replace(change, card=replace(change.card, return_differences=return_differences))
 
     def require_reader(self, principal: Principal, change_id: str) -> None:
         """Raise as `get` does. It leaves out the reason, whose check can lead to further changes."""

@@ -90,6 +90,10 @@ class ReturnedField:
         return entries if entry is None else [*entries[:position], entry, *entries[position:]]
 
 
+def is_within_path(path: str, outer_path: str) -> bool:
+    return f"{path}.".startswith((f"{outer_path}.", f"{outer_path}["))
+
+
 def list_returned_fields(earlier: Object, written: Object) -> tuple[ReturnedField, ...]:
     """Return the fields in which two normalized objects differ."""
     return tuple(_iter_fields([], dict(earlier), dict(written)))

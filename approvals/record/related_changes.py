@@ -6,7 +6,6 @@ from dataclasses import replace
 
 from interlock.approvals.clusters.actions.end_change import END_ACTION
 from interlock.approvals.gate.proposal import parse_stored_request
-from interlock.approvals.gate.rules.cancelled_fields import read_cancellations
 from interlock.approvals.gate.store import ChangeRow, ChangeStore
 from interlock.approvals.record.changes import Change, omit_guarded_args
 from interlock.approvals.record.end_links import (
@@ -20,8 +19,6 @@ from interlock.approvals.record.missed_returns import find_settling_change
 from interlock.approvals.record.relations import EarlierRequest
 from interlock.approvals.record.rerun_links import list_later_reruns, list_reruns
 from interlock.approvals.record.undo_links import is_undo_of, list_undo_chain
-from interlock.approvals.record.written_paths import omit_differences
-from interlock.core.errors import PolicyDenied
 from interlock.core.redaction import Redactor
 
 
@@ -40,7 +37,6 @@ def add_relations(
     )
     change = _add_earlier_change(change, row, change_store, redactor)
     change = _add_result_of_end(change, last_row, change_store)
-    change = _omit_cancelled_returns(change, row, change_store)
     if change.outcome and change.outcome.can_be_undone and (may_be_undone or keepers):
         # A keep takes over the undo of the change that it keeps.
         undo_ids = list_undo_chain(change_store, last_row)
@@ -78,20 +74,6 @@ def _build_earlier_request(row: ChangeRow, change_store: ChangeStore, redactor: 
         args=args if isinstance(args, dict) else {},
         is_undo=bool(request.undoes) and is_undo_of(change_store, request, request.undoes),
     )
-
-
-def _omit_cancelled_returns(change: Change, row: ChangeRow, change_store: ChangeStore) -> Change:
-    """The card stays sealed as it was signed. Its readers see only the fields that were not set for good since."""
-    ending = change.moved_ending or change.ending
-    if change.card is None or ending is None or not ending.cancelled_by:
-        return change
-    try:
-        end = row.load_proposal().end
-    except PolicyDenied:  # Anyone who can insert rows can store any content.
-        return change
-    paths = read_cancellations(change_store.audit, end).list_lasting_paths(end) if end else []
-    return_differences = omit_differences(change.card.return_differences, paths)
-    return replace(change, card=replace(change.card, return_differences=return_differences))
 
 
 def _add_result_of_end(change: Change, row: ChangeRow, change_store: ChangeStore) -> Change:

@@ -6,7 +6,7 @@ from collections.abc import Iterable, Sequence
 from dataclasses import replace
 
 from interlock.approvals.gate.proposal import CancelledField
-from interlock.approvals.gate.rules.end_order import is_within_path
+from interlock.approvals.gate.returned_fields import is_within_path
 from interlock.approvals.record.card import Card
 from interlock.approvals.record.differences import CardDifference
 from interlock.core.clusters.object_diff import escape_invisible_chars

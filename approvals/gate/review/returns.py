@@ -28,6 +28,7 @@ from interlock.approvals.contract.writes import predict_object_after_write
 from interlock.approvals.gate.connector import ClusterConnector
 from interlock.approvals.gate.decisions import Signer
 from interlock.approvals.gate.proposal import ChangeRequest, Proposal
+from interlock.approvals.gate.returned_fields import is_within_path
 from interlock.approvals.gate.reversal import Reversal
 from interlock.approvals.gate.review.closing import SYSTEM_ACTOR
 from interlock.approvals.gate.review.keeping import load_named_end
@@ -39,7 +40,7 @@ from interlock.approvals.gate.rules.checks import (
     get_proposal_approval_requirements,
 )
 from interlock.approvals.gate.rules.effective_policy import EffectivePolicy
-from interlock.approvals.gate.rules.end_order import find_nested_end, is_within_path
+from interlock.approvals.gate.rules.end_order import find_nested_end
 from interlock.approvals.gate.rules.ends import list_implied_actions
 from interlock.approvals.gate.rules.signed_return import (
     MAX_LATENESS,

@@ -14,6 +14,7 @@ from interlock.approvals.clusters.ownership import is_pause
 from interlock.approvals.contract.context import ActionContext
 from interlock.approvals.contract.model import Target
 from interlock.approvals.gate.proposal import End, Proposal
+from interlock.approvals.gate.returned_fields import is_within_path
 from interlock.approvals.gate.rules.cancelled_fields import read_cancellations
 from interlock.approvals.gate.store import ChangeStore
 from interlock.core.errors import BadInput, PolicyDenied
@@ -148,7 +149,3 @@ def _has_overlap(fields: Fields, other_fields: Fields) -> bool:
 def is_overlap(field: tuple[Target, str], other_field: tuple[Target, str]) -> bool:
     (target, path), (other_target, other_path) = field, other_field
     return target == other_target and (is_within_path(path, other_path) or is_within_path(other_path, path))
-
-
-def is_within_path(path: str, outer_path: str) -> bool:
-    return f"{path}.".startswith((f"{outer_path}.", f"{outer_path}["))

@@ -11,10 +11,10 @@ from collections.abc import Sequence
 from dataclasses import dataclass, replace
 
 from interlock.approvals.gate.decisions import Signer
-from interlock.approvals.gate.returned_fields import ReturnedField
+from interlock.approvals.gate.returned_fields import ReturnedField, is_within_path
 from interlock.approvals.gate.reversal import Reversal
 from interlock.approvals.gate.rules.checks import ProposalInvalid
-from interlock.approvals.gate.rules.end_order import AwaitedEnd, is_within_path
+from interlock.approvals.gate.rules.end_order import AwaitedEnd
 from interlock.approvals.gate.rules.signed_return import (
     list_made_reversals,
     list_sent_numbers,

@@ -8,6 +8,7 @@ from dataclasses import replace
 import pytest
 
 from interlock.approvals.edit_settings import STARTING_KINDS, EditSettings
+from interlock.approvals.gate.previewer import ClusterPreviewer
 from interlock.core.store import open_default_sqlite_store
 from tests.support.acting.stage import NAME, roll, workload
 from tests.support.database.migrated import migrated
@@ -55,7 +56,8 @@ def test_another_spelling_of_a_temporary_quantity_makes_it_last(kube_cluster, ku
             container = {"name": "app", "resources": {"limits": {"memory": memory}}}
             return {**target, "fields": {"spec": {"template": {"spec": {"containers": [container]}}}}}
 
-        with closing(StepsWorld(store, tmp_path, stage)) as gate:
+        stage.previewer = ClusterPreviewer(stage.endpoint, edits=stage.edits)
+        with closing(stage.previewer), closing(StepsWorld(store, tmp_path, stage)) as gate:
             gate.done(gate.ask("patch-object", build_edit("128Mi")))
             gate.done(gate.ask("patch-object", {**build_edit("1Gi"), "until": "2h"}))
             change = gate.done(gate.ask("patch-object", build_edit("1024Mi")))
