@@ -198,6 +198,8 @@ class Progress(FollowUp):
     """The time of the first diagnosis after `seen_at` that found no symptom while the change waited."""
     last_state: SymptomState = Field(default="unread", exclude_if=lambda state: state == "unread")
     """What the last poll found."""
+    is_bad_verdict_clean: bool = Field(default=False, exclude_if=lambda is_clean: not is_clean)
+    """Whether the newest bad verdict found no symptom, but only a firing alert or a failing workload."""
     checked_since: datetime | None = Field(default=None, exclude_if=lambda at: at is None)
     """The time of the first check after the change had finished."""
     samples: tuple[SymptomSample, ...] = ()

@@ -12,6 +12,7 @@ if TYPE_CHECKING:
     from interlock.approvals.record.follow_ups import Progress
 
 _MAX_STORED_CHANGES = 20
+_UNREAD_CHANGES_TEXT = "perhaps changes that could not be read"
 
 
 def add_end_report(
@@ -25,16 +26,20 @@ def add_end_report(
         end_sentence += ", before this change was made"
     earlier_ends = reader.describe_earlier_ends(end.at)
     # An incident names only what changed while its symptom showed, and so not the release that brought it.
-    onset = reader.symptom.seen_at
-    if reader.history and reader.measured:
+    # Only a metric tells when that began.
+    onset = None
+    if reader.series and reader.history and reader.measured and not reader.history.is_unread:
         onset = reader.history.find_onset(reader.measured.baseline.at)
     foreign_changes = [
         entry.text
         for entry in near_changes.changes
         if entry.change is None and (onset or entry.at) <= entry.at <= end.at
     ]
+    foreign_changes = foreign_changes[-_MAX_STORED_CHANGES:]
+    if near_changes.gap:
+        foreign_changes.insert(0, _UNREAD_CHANGES_TEXT)
     progress = progress.model_copy(
-        update={"symptom_ended_at": end.at, "foreign_changes": tuple(foreign_changes[-_MAX_STORED_CHANGES:])}
+        update={"symptom_ended_at": end.at, "foreign_changes": tuple(foreign_changes)}
     )
     return _add_sentences(
         progress, f"{end_sentence}.", earlier_ends, *caveats, near_changes.format_sentences()

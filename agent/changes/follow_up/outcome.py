@@ -48,7 +48,10 @@ def evaluate_change_outcome(
     progress = _record_observation(progress, observation, other_problem)
     if observation.state == "gone" and not other_problem:
         return _record_healthy_check(progress, recovery_text, timeouts.watch_period, now)
-    if progress.stage == "unknown" and observation.state in ("there", "better"):
+    is_symptom_unreported = progress.stage == "unknown" or (
+        progress.stage == "not_helped" and progress.is_bad_verdict_clean
+    )
+    if is_symptom_unreported and observation.state in ("there", "better"):
         return _record_bad_verdict(progress, _describe_status(observation, other_problem), now)
     if progress.has_bad_verdict:
         return progress.copy_with_waiting_text("")
@@ -102,6 +105,7 @@ def _describe_status(observation: SymptomObservation, other_problem: str) -> str
 
 
 def _record_bad_verdict(progress: Progress, status_text: str, now: datetime) -> Progress:
+    progress = progress.model_copy(update={"is_bad_verdict_clean": progress.last_state == "gone"})
     if progress.last_state == "unread":
         opening = (
             "I could not measure whether it stayed gone"

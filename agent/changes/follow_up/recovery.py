@@ -46,7 +46,7 @@ def observe_samples(progress: Progress, symptom: MeasuredSymptom, now: datetime)
     """
     probe = symptom.probe
     if not progress.samples or progress.samples[-1].at != now:
-        return SymptomObservation("unread", f"“{probe.title}” has no data")
+        return SymptomObservation("unread", f"I could read no value of “{probe.title}”")
     excess = probe.compute_excess(progress.samples[-1].value)
     if excess > probe.compute_excess(symptom.baseline.value) / 2:
         return SymptomObservation("there", f"“{probe.title}” outside the healthy range", "measurement")

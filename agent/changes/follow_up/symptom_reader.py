@@ -82,7 +82,17 @@ class SymptomReader:
 
     @cached_property
     def end(self) -> SymptomEnd:
-        """When the symptom ended, given that it is gone."""
+        """When the symptom ended, given that it is gone. A number that fell with its requests dates no end."""
+        start = self.healthy_since.at
+        # Only the first half is read, because the requests that confirm the end may have returned since.
+        halfway = min(start + max((self.now - start) / 2, SETTLING_TIME), self.now)
+        if self.traffic and self.traffic.describe_missing_traffic(since=start, now=halfway):
+            return SymptomEnd(self.now, is_exact=False)
+        return self.healthy_since
+
+    @cached_property
+    def healthy_since(self) -> SymptomEnd:
+        """When the symptom last showed, whether or not requests arrived afterwards."""
         recovery = self._find_series_recovery()
         if self.series is None or recovery is None:
             return measure_symptom_end(
@@ -112,7 +122,7 @@ class SymptomReader:
         if observation.state != "gone" or self.traffic is None:
             return observation
         is_watched = self.progress.stage == "gone"
-        ended_at = (self.progress.symptom_ended_at if is_watched else None) or self.end.at
+        ended_at = (self.progress.symptom_ended_at if is_watched else None) or self.healthy_since.at
         reason = self.traffic.describe_missing_traffic(since=ended_at, now=self.now)
         return SymptomObservation("unread", reason) if reason else observation
 

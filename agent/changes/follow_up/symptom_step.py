@@ -63,6 +63,7 @@ class SymptomStep:
 
     def run_check(self, progress: Progress) -> Progress:
         previous_stage = progress.stage
+        was_verdict_clean = progress.is_bad_verdict_clean
         progress, observation = self._observe_symptom(progress)
         sample_evidence = (
             self.evidence[-1] if progress.samples and progress.samples[-1].at == self.now else None
@@ -70,10 +71,13 @@ class SymptomStep:
         reader = self._build_reader(progress)
         observation = reader.confirm_by_series(observation)
         progress = self._evaluate_observation(reader, observation)
-        if progress.stage != previous_stage and progress.stage in REPORTED_STAGES:
+        is_new_verdict = (
+            progress.stage != previous_stage or progress.is_bad_verdict_clean != was_verdict_clean
+        )
+        if is_new_verdict and progress.stage in REPORTED_STAGES:
             self._report_values(reader, progress, sample_evidence)
         # This follows the report, because a turn cannot mask the changes that one of its readers may not see.
-        is_new_setback = progress.stage == "not_helped" and previous_stage != "not_helped"
+        is_new_setback = is_new_verdict and progress.stage == "not_helped"
         if is_new_setback and progress.symptom_ended_at and not progress.is_last_check_clean:
             near_changes = self._build_change_finder(reader).find_changes(progress.symptom_ended_at, self.now)
             progress = add_relapse_report(progress, near_changes)
@@ -176,7 +180,7 @@ class SymptomStep:
         """A healthy minute without requests was no recovery."""
         if not (reader.has_recovered_in_time() and reader.traffic):
             return False
-        since = max(reader.end.at, reader.written_at)
+        since = max(reader.healthy_since.at, reader.written_at)
         return not reader.traffic.describe_missing_traffic(since=since, now=since + SETTLING_TIME)
 
     def _check_workloads(self) -> list[SymptomObservation]:

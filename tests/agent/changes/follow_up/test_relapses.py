@@ -10,6 +10,7 @@ from tests.support.fix_threads import EDIT_SETTINGS, get_last_text, open_thread
 from tests.support.follow_ups import list_stages
 from tests.support.verdict_courses import (
     RECOVERY,
+    convert_to_time,
     judge_restart,
     open_course,
     open_incident,
@@ -99,3 +100,21 @@ def test_a_pause_is_an_earlier_end_only_if_requests_arrived(open_thread, request
     change = judge_restart(thread)
     assert change.follow_up.stage == "gone"
     assert ("It had also ended" in get_last_text(change)) is bool(requests_in_pause)
+
+
+def test_a_number_that_fell_with_its_requests_dates_no_end(open_thread):
+    thread = open_course(open_thread, ({}, {-900: 670, 30: 0}))
+    thread.shop.request_rates = {-9000: 100, 30: 0, 1500: 100}
+    thread.traffic = "request_rate"
+    change = judge_restart(thread, (5, 700, 1560, 1650))
+    assert list_stages(change) == ["applied", "unknown", "gone"]
+    assert "It ended by" in get_last_text(change)
+    assert change.follow_up.symptom_ended_at >= convert_to_time(1500)
+
+
+def test_a_symptom_that_returns_after_its_alert_is_reported_once(open_thread):
+    thread = open_course(open_thread, ({}, RECOVERY | {800: 670}))
+    open_incident(thread, is_resolved=False)
+    change = judge_restart(thread, (5, 120, 700, 860, 920))
+    assert list_stages(change) == ["applied", "not_helped", "not_helped"]
+    assert "outside the healthy range" in get_last_text(change)

@@ -208,3 +208,14 @@ def test_an_end_long_before_the_write_is_dated(open_thread):
     change = judge_restart(open_course(open_thread, ({}, {-9000: 670, -1800: 1})))
     end_sentence = f"It ended at {convert_to_time(-1800):%H:%M:%S} UTC, before this change was made."
     assert end_sentence in get_last_text(change)
+
+
+def test_an_incident_keeps_the_doubt_about_changes_that_could_not_be_read(open_thread):
+    policy = """@id("no-changes") forbid(principal, action, resource)
+    when { context has tool && context.tool == "recent_changes" };"""
+    thread = open_course(open_thread, ({}, RECOVERY), policy=policy)
+    incident = open_incident(thread)
+    judge_restart(thread)
+    fix = infer_incident_fix(thread.runtime, incident, Principal(ANA), parse_stored_answer({}))
+    assert "could not be read" in fix.text
+    assert fix.principal == ""
