@@ -10,7 +10,7 @@ from collections.abc import Collection, Iterable, Iterator, Sequence
 from functools import partial
 from typing import NamedTuple
 
-from interlock.agent.incidents.fix import describe_fix, select_changes_before
+from interlock.agent.incidents.fix import describe_fix
 from interlock.agent.incidents.incident import Incident, list_fix_change_ids
 from interlock.agent.incidents.postmortem import Postmortem, PostmortemMoment
 from interlock.approvals.record.changes import Change
@@ -116,8 +116,6 @@ def describe_incident_outcome(incident: Incident, changes: Sequence[Change] = ()
         yield f"The alerts ended at {ended_at:%Y-%m-%d %H:%M} UTC, {duration} after they began."
         if incident.fix:
             yield f"{capitalize_sentence(_describe_incident_fix(incident, changes))}."
-        elif not select_changes_before(changes, ended_at):  # Until a verdict, only the timeline has those.
-            yield "No change before that end is recorded."
     if not incident.brief:
         yield incident.problem or "It was not triaged."
     elif not ended_at:

@@ -114,7 +114,9 @@ def describe_changes(changes: Sequence[Change]) -> str:
     for change in changes:
         foreign_changes |= dict.fromkeys(change.follow_up.foreign_changes if change.follow_up else ())
     foreign_text = join_first_names([*reversed(foreign_changes)], _MAX_FOREIGN_CHANGES)
-    return "; ".join(filter(None, [*map(describe_fix_change, changes), foreign_text]))
+    has_unread_changes = any(change.follow_up and change.follow_up.has_unread_changes for change in changes)
+    doubt = "perhaps changes that could not be read" if has_unread_changes else ""
+    return "; ".join(filter(None, [*map(describe_fix_change, changes), foreign_text, doubt]))
 
 
 def find_made_time(change: Change) -> datetime | None:
@@ -175,7 +177,9 @@ def build_fix_from_changes(changes: Sequence[Change]) -> Fix | None:
         return None
     requesters = dict.fromkeys(requester for change in changes for requester in change.requesters)
     # The principal stands for the whole text, and the cluster does not record who made a change.
-    has_foreign_changes = any(change.follow_up and change.follow_up.foreign_changes for change in changes)
+    has_foreign_changes = any(
+        change.follow_up and change.follow_up.may_have_foreign_changes for change in changes
+    )
     principal = "" if has_foreign_changes else ", ".join(requesters)
     return Fix(describe_changes(changes), "change", principal, tuple(change.id for change in changes))
 

@@ -52,7 +52,7 @@ def _may_have_written(change: Change) -> bool:
 
 def _is_alone_before_end(change: Change) -> bool:
     follow_up = change.follow_up
-    if follow_up is None or follow_up.stage not in ("gone", "held") or follow_up.foreign_changes:
+    if follow_up is None or follow_up.stage not in ("gone", "held") or follow_up.may_have_foreign_changes:
         return False
     if follow_up.first_bad_verdict_at:
         return False

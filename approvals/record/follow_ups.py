@@ -78,6 +78,12 @@ class FollowUp(StrictModel):
     """The measured end of the symptom, which can be well before the check that found it."""
     foreign_changes: tuple[str, ...] = Field(default=(), exclude_if=lambda texts: not texts)
     """What others changed shortly before that end, in words that every reader of the change may see."""
+    has_unread_changes: bool = Field(default=False, exclude_if=lambda has_unread: not has_unread)
+    """Whether `foreign_changes` may lack some, because a read failed."""
+
+    @property
+    def may_have_foreign_changes(self) -> bool:
+        return bool(self.foreign_changes) or self.has_unread_changes
 
     @property
     def stage(self) -> Stage | None:

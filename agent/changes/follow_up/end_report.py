@@ -12,7 +12,6 @@ if TYPE_CHECKING:
     from interlock.approvals.record.follow_ups import Progress
 
 _MAX_STORED_CHANGES = 20
-_UNREAD_CHANGES_TEXT = "perhaps changes that could not be read"
 
 
 def add_end_report(
@@ -35,11 +34,12 @@ def add_end_report(
         for entry in near_changes.changes
         if entry.change is None and (onset or entry.at) <= entry.at <= end.at
     ]
-    foreign_changes = foreign_changes[-_MAX_STORED_CHANGES:]
-    if near_changes.gap:
-        foreign_changes.insert(0, _UNREAD_CHANGES_TEXT)
     progress = progress.model_copy(
-        update={"symptom_ended_at": end.at, "foreign_changes": tuple(foreign_changes)}
+        update={
+            "symptom_ended_at": end.at,
+            "foreign_changes": tuple(foreign_changes[-_MAX_STORED_CHANGES:]),
+            "has_unread_changes": bool(near_changes.gap),
+        }
     )
     return _add_sentences(
         progress, f"{end_sentence}.", earlier_ends, *caveats, near_changes.format_sentences()

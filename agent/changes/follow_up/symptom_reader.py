@@ -84,10 +84,11 @@ class SymptomReader:
     def end(self) -> SymptomEnd:
         """When the symptom ended, given that it is gone. A number that fell with its requests dates no end."""
         start = self.healthy_since.at
-        # Only the first half is read, because the requests that confirm the end may have returned since.
-        halfway = min(start + max((self.now - start) / 2, SETTLING_TIME), self.now)
-        if self.traffic and self.traffic.describe_missing_traffic(since=start, now=halfway):
-            return SymptomEnd(self.now, is_exact=False)
+        # The first minute shows a short pause. A slow rate of requests shows one only later.
+        for duration in sorted({SETTLING_TIME, max((self.now - start) / 2, SETTLING_TIME)}):
+            read_at = min(start + duration, self.now)
+            if self.traffic and self.traffic.describe_missing_traffic(since=start, now=read_at):
+                return SymptomEnd(self.now, is_exact=False)
         return self.healthy_since
 
     @cached_property

@@ -102,14 +102,15 @@ def test_a_pause_is_an_earlier_end_only_if_requests_arrived(open_thread, request
     assert ("It had also ended" in get_last_text(change)) is bool(requests_in_pause)
 
 
-def test_a_number_that_fell_with_its_requests_dates_no_end(open_thread):
+@pytest.mark.parametrize("pause_end", [200, 1500])
+def test_a_number_that_fell_with_its_requests_dates_no_end(open_thread, pause_end):
     thread = open_course(open_thread, ({}, {-900: 670, 30: 0}))
-    thread.shop.request_rates = {-9000: 100, 30: 0, 1500: 100}
+    thread.shop.request_rates = {-9000: 100, 30: 0, pause_end: 100}
     thread.traffic = "request_rate"
-    change = judge_restart(thread, (5, 700, 1560, 1650))
-    assert list_stages(change) == ["applied", "unknown", "gone"]
+    change = judge_restart(thread, (5, 1560, 1700))
+    assert change.follow_up.stage == "gone"
     assert "It ended by" in get_last_text(change)
-    assert change.follow_up.symptom_ended_at >= convert_to_time(1500)
+    assert change.follow_up.symptom_ended_at >= convert_to_time(pause_end)
 
 
 def test_a_symptom_that_returns_after_its_alert_is_reported_once(open_thread):
