@@ -31,6 +31,7 @@ _MAX_SUBJECTS = 5
 _MAX_EFFECT_DELAY = timedelta(minutes=5)
 """Log lines that give way to others within this time of a change count as its effect."""
 _SYMPTOM_DESCRIPTIONS = {
+    Symptom.ALERT: "firing alerts",
     Symptom.OOM_KILLED: "out-of-memory kills",
     Symptom.CRASH: "crashes",
     Symptom.CANNOT_START: "containers that cannot start",

@@ -63,7 +63,7 @@ class StatementChecker:
         if milestone.stage == "not_helped":
             states = self.truth.list_states(milestone.at - 2 * _CLOCK_TOLERANCE, milestone.at)
             return Statement(opening, states == {True})
-        if "no more" in milestone.text:
+        if "no more" in milestone.text and "no more firing alerts" not in milestone.text:
             return Statement(milestone.text.partition(".")[0], is_true=False, truth="no pod had a problem")
         states = self.truth.list_states(ended_at, milestone.at) if ended_at else set()
         return Statement(opening, states == {False})
