@@ -106,15 +106,14 @@ class ChangeViewer(ChangeReader):
         return self._omit_cancelled_returns(change, row)
 
     def _omit_cancelled_returns(self, change: Change, row: ChangeRow) -> Change:
-        """The card stays sealed as it was signed. Its readers see no return of a field that was set for good."""
-        ending = change.moved_ending or change.ending
-        if change.card is None or ending is None or not ending.cancelled_by:
+        """The card stays sealed as it was signed. Its readers see no return of a field that a later change has set."""
+        if change.card is None or change.ending is None:
             return change
         try:
             end = row.load_proposal().end
         except PolicyDenied:  # Anyone who can insert rows can store any content.
             return change
-        paths = read_cancellations(self._change_store.audit, end).list_lasting_paths(end) if end else []
+        paths = read_cancellations(self._change_store.audit, end).list_ended_paths(end) if end else []
         return_differences = omit_differences(change.card.return_differences, paths)
         return replace(change, card=replace(change.card, return_differences=return_differences))
 

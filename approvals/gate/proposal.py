@@ -196,6 +196,8 @@ class Proposal:
     """The digest of the difference that would exactly undo it, under `urgent_fixes`."""
     undo_quorum: int = 0
     """The quorum of the change that it exactly undoes, if that is lower than its own."""
+    replaces_temporary: bool = False
+    """Whether it overwrites a value that was to go back. Its undo then gets no lower quorum."""
     confined_to: tuple[str, ...] = ()
     """The namespaces that it writes or addresses, if one person may sign it alone because they are not production."""
     end: End | None = None
@@ -244,6 +246,7 @@ _OMITTED_DEFAULTS: dict[str, JsonValue] = {
     "terms": "",
     "undo_diff": "",
     "undo_quorum": 0,
+    "replaces_temporary": False,
     "confined_to": [],
     "end": None,
     "returns": "",

@@ -104,12 +104,16 @@ def test_a_return_stops_at_the_stamp_of_a_lasting_change_that_cancelled_nothing(
     assert "a later change has set spec.replicas" in gate.reload(temporary).ending.reason
 
 
-def test_a_drained_node_stays_cordoned(gate):
+@pytest.mark.parametrize("inner_actions", [(), ("uncordon",), ("uncordon", "cordon")])
+def test_a_drained_node_stays_cordoned(gate, inner_actions):
     drain = CLUSTER_REQUESTS["drain"]
     name = drain["args"]["name"]
     temporary = gate.make_until({"action": "cordon", "args": {"name": name}})
+    for action in inner_actions:
+        assert gate.make_until({"action": action, "args": {"name": name}}, "1h").state == "SUCCEEDED"
     make_lasting(gate, drain)
-    gate.wait(hours=2)
+    gate.wait(hours=1)
+    gate.wait(hours=1)
     assert gate.board.objects["nodes", "", name]["spec"]["unschedulable"]
     assert gate.reload(temporary).ending.state == "kept"
 
@@ -224,6 +228,7 @@ def test_no_lasting_change_outlives_a_pause_or_keeps_it(gate):
     gate.make_until(build_steps(PAUSE, build_scale("mail", 5), SCALE_UP))
     for count in (5, 6):
         assert "no later than the pause" in gate.request_action(build_scale("mail", count)).note
+    assert "request end-change" in gate.request_action(build_scale("mail", 3)).note
     make_lasting(gate, SCALE_UP)
     gate.wait(hours=2)
     assert (gate.count_replicas(), gate.count_replicas("mail"), gate.get_sync_policy()) == (4, 3, SYNC_POLICY)
@@ -338,13 +343,15 @@ def test_an_undo_that_was_not_narrowed_warns_of_what_it_overwrites(gate):
     temporary = gate.make_until(SCALE_UP)
     make_lasting(gate, build_scale("ranker", 6))
     assert gate.request_undo(temporary).card.warnings[0] == (
-        "it overwrites spec.replicas of ranker, which a later change has set for good"
+        "it overwrites spec.replicas of ranker, which a later change has set"
     )
 
 
-def test_no_card_shows_a_field_that_was_set_for_good_as_kept_or_going_back(gate):
+@pytest.mark.parametrize("is_written_back", [False, True])
+def test_no_card_shows_a_field_that_a_later_change_has_set_as_kept_or_going_back(gate, is_written_back):
+    _, earlier_max = read_limits(gate)
     temporary = gate.make_until(build_limits(min_replicas=3, max_replicas=70))
-    make_lasting(gate, build_limits(max_replicas=80))
+    make_lasting(gate, build_limits(max_replicas=earlier_max if is_written_back else 80))
     gate.wait(seconds=1)
     assert gate.reload(temporary).card.return_diff == ("spec.minReplicas: 3 -> 2",)
     card = gate.request_other_end("keep-change", temporary, until="1h").card
@@ -374,3 +381,71 @@ def test_the_refusal_of_a_prolonged_change_names_the_newest_id(gate, action):
         newest = gate.run_change(gate.request_other_end("keep-change", newest, until="1h"))
     with pytest.raises(BadInput, match=newest.id):
         gate.request_other_end(action, original)
+
+
+@pytest.mark.parametrize("is_skipped", [False, True])
+@pytest.mark.parametrize("count", [2, 3], ids=["written back", "a third value"])
+def test_no_undo_makes_a_temporary_value_last_with_fewer_signatures(gate, count, is_skipped):
+    activate_signed_bundle(gate, dict(STARTING_SWITCHES))
+    gate.make_until(build_scale("ranker", 0))
+    gate.wait(hours=4 if is_skipped else 0)
+    lasting = make_lasting(gate, build_scale("ranker", count))
+    assert gate.request_undo(lasting).card.need["quorum"] == 2
+
+
+def test_the_undo_of_a_missed_return_leaves_a_field_that_was_written_back_and_then_set(gate):
+    _, earlier_max = read_limits(gate)
+    temporary = gate.make_until(build_limits(min_replicas=3, max_replicas=70))
+    make_lasting(gate, build_limits(max_replicas=earlier_max))
+    make_lasting(gate, build_limits(max_replicas=80))
+    gate.wait(hours=4)
+    gate.run_change(gate.request_undo(temporary))
+    assert read_limits(gate) == (2, 80)
+
+
+def test_undoing_a_skipped_inner_change_leaves_the_return_beneath_it(gate):
+    gate.make_until(SCALE_UP, "4h")
+    inner = gate.make_until(build_scale("ranker", 6), "1h")
+    gate.wait(hours=3)
+    assert gate.run_change(gate.request_undo(inner)).state == "SUCCEEDED"
+    gate.wait(hours=1)
+    assert (gate.count_replicas(), gate.reload(inner).awaits_settling) == (2, False)
+
+
+def test_undoing_a_skipped_inner_change_does_not_settle_a_skipped_one_beneath_it(gate):
+    outer = gate.make_until(SCALE_UP, "2h")
+    inner = gate.make_until(build_scale("ranker", 6), "1h")
+    gate.wait(hours=4)
+    gate.run_change(gate.request_undo(inner))
+    assert (gate.count_replicas(), gate.reload(outer).awaits_settling) == (4, True)
+
+
+def test_a_skipped_inner_change_does_not_hinder_writing_back_the_one_beneath_it(gate):
+    outer = gate.make_until(SCALE_UP, "4h")
+    gate.make_until(build_scale("ranker", 6), "1h")
+    gate.wait(hours=3)
+    cancels = gate.load_proposal(gate.request_action(build_scale("ranker", 2))).cancels
+    assert [(entry.change, entry.is_written_back) for entry in cancels] == [(outer.id, True)]
+
+
+@pytest.mark.parametrize("is_written_back", [False, True])
+@pytest.mark.parametrize("until", [{}, {"until": "1h"}], ids=["for good", "longer"])
+def test_a_keep_is_stale_once_a_later_change_has_set_one_of_its_fields(gate, until, is_written_back):
+    _, earlier_max = read_limits(gate)
+    temporary = gate.make_until(build_limits(min_replicas=3, max_replicas=70))
+    keep = gate.request_other_end("keep-change", temporary, **until)
+    make_lasting(gate, build_limits(max_replicas=earlier_max if is_written_back else 80))
+    assert gate.run_change(keep).state == "STALE"
+    assert gate.run_change(gate.request_other_end("keep-change", temporary, **until)).state == "SUCCEEDED"
+
+
+def test_a_restart_stays_owed_while_a_field_is_still_to_go_back(gate):
+    restart = CLUSTER_REQUESTS["rollout-restart"]
+    temporary = gate.make_until(build_steps(SCALE_UP, build_edit_step("debug"), restart))
+    undo_steps = temporary.outcome.inverse["args"]["steps"]
+    gate.wait(minutes=1)
+    make_lasting(gate, build_steps(build_scale("ranker", 2), restart))
+    make_lasting(gate, next(step for step in undo_steps if step["action"] == "patch-object"))
+    write_count = len(gate.board.written)
+    gate.wait(hours=2)
+    assert (len(gate.board.written), gate.reload(temporary).ending.state) == (write_count + 1, "returned")

@@ -32,6 +32,7 @@ from interlock.approvals.gate.decisions import Decision, SignedDecision, Signer
 from interlock.approvals.gate.execution.audit_lookup import has_claim_record, has_final_event_record
 from interlock.approvals.gate.execution.locks import UseCounts, read_free_locks
 from interlock.approvals.gate.proposal import Proposal, parse_and_verify_proposal
+from interlock.approvals.gate.rules.cancelled_fields import read_cancellations
 from interlock.approvals.gate.rules.cancelling import (
     allow_same_values,
     describe_unsigned_cancellation,
@@ -55,7 +56,7 @@ from interlock.approvals.gate.rules.ends import describe_next_return
 from interlock.approvals.gate.rules.exact_undo import is_safe_undo
 from interlock.approvals.gate.rules.night_gate import NightGate, judge_night_effect
 from interlock.approvals.gate.rules.places import require_still_confined
-from interlock.approvals.gate.rules.recent_bounds import add_recent_changes, list_small_changes
+from interlock.approvals.gate.rules.recent_bounds import add_recent_changes
 from interlock.approvals.gate.rules.routine import describe_routine_change
 from interlock.approvals.gate.rules.signed_return import (
     list_made_reversals,
@@ -65,6 +66,7 @@ from interlock.approvals.gate.rules.signed_return import (
     require_signed_return,
     require_timely_end,
 )
+from interlock.approvals.gate.rules.temporary_values import list_revocable_changes
 from interlock.approvals.gate.store import ChangeRow, ChangeStore
 from interlock.approvals.gate.targets import (
     RECORD_PERIOD,
@@ -174,6 +176,7 @@ class PreflightValidator:
             require_timely_end(self.change_store, self.signer, proposal)
             preview = _check_access_and_target_state(validated, record, self.change_store)
             if proposal.keeps:
+                self._require_same_kept_fields(proposal)
                 record = [*record, *read_kept_record(self.change_store, self.signer, proposal.keeps)]
             self._require_signed_cancellations(validated)
             record = [*record, *read_cancelled_record(self.change_store, proposal.cancels)]
@@ -281,6 +284,15 @@ class PreflightValidator:
                 self.change_store.audit, entry.proposal.digest, proposal.record
             ):
                 raise ProposalInvalid(f"{entry.proposal.id} did the same after this was proposed", "stale")
+
+    def _require_same_kept_fields(self, proposal: Proposal) -> None:
+        """Raise ProposalInvalid if the card of a keep shows a field that is no longer to go back."""
+        audit = self.change_store.audit
+        kept_end = load_signed_end(self.change_store, self.signer, proposal.keeps).end
+        shown_cancellations = read_cancellations(audit, kept_end, last_record=proposal.record)
+        if read_cancellations(audit, kept_end).keys != shown_cancellations.keys:
+            reason = f"a later change has set a field of {proposal.keeps}; request it again to keep the rest"
+            raise ProposalInvalid(reason, "stale")
 
     def _require_signed_cancellations(self, validated: ValidatedProposal) -> None:
         """Raise ProposalInvalid if the change would cancel more of a return than its card says."""
@@ -511,7 +523,7 @@ def _require_still_routine(
         build_action_scope(proposal),
         validated.connection.context,
         list_small_changes=partial(
-            list_small_changes, record=record, effective_policy=validated.effective_policy
+            list_revocable_changes, record=record, effective_policy=validated.effective_policy
         ),
     ):
         raise ProposalInvalid("after another edit, the same change is no longer routine", "stale")

@@ -68,8 +68,8 @@ def plan_keeping(
         if end.at == present_end.at:
             raise BadInput(f"{args.change} ends then already", hint="name another end")
     # The card of an earlier keep speaks of an end that no longer stands, so the origin's card is taken.
-    lasting_paths = read_cancellations(change_store.audit, origin.end).list_lasting_paths(origin.end)
-    card = omit_card_fields(parse_stored_card(origin.row.card or {}), lasting_paths)
+    ended_paths = read_cancellations(change_store.audit, origin.end).list_ended_paths(origin.end)
+    card = omit_card_fields(parse_stored_card(origin.row.card or {}), ended_paths)
     assessment = Assessment(
         implied_actions=list_implied_actions(original), min_quorum=original.min_quorum, findings=card.findings
     )

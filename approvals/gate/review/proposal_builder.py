@@ -47,6 +47,7 @@ from interlock.approvals.gate.rules.ends import (
 from interlock.approvals.gate.rules.night_gate import judge_night_effect
 from interlock.approvals.gate.rules.quorum_terms import add_quorum_terms
 from interlock.approvals.gate.rules.recent_bounds import add_recent_changes
+from interlock.approvals.gate.rules.temporary_values import replaces_temporary_value
 from interlock.approvals.gate.store import ChangeRow, ChangeStore
 from interlock.approvals.gate.targets import RecordEntry, list_requested_operations, read_recent_record
 from interlock.approvals.record.card import Card, build_approval_card
@@ -159,6 +160,7 @@ class ProposalBuilder:
             writes=tuple(self._signer.compute_write_digest(nonce, write) for write in preview.writes),
             other_targets=preview.other_targets,
             bounds=preview.bounds,
+            replaces_temporary=replaces_temporary_value(preview, self._change_store, target.cluster),
             pods=attributes.pods,
             requesters=(*request.requesters, *request.aliases),
             own_aliases=request.own_aliases,

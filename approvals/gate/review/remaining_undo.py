@@ -1,4 +1,4 @@
-"""Narrows the undo of a change to what its return did not take back, and no later change has set for good.
+"""Narrows the undo of a change to what its return did not take back, and no later change has set.
 
 Some arguments cannot leave out one field, such as a whole list. The undo's card then warns of what it overwrites.
 """
@@ -32,25 +32,25 @@ def build_undo_columns(
 ) -> dict[str, JsonValue]:
     """Return the columns of `row` that hold its undo. An undo is only a request, so no seal is checked."""
     proposal = origin.load_proposal()
-    if not ((back_numbers or cancellations.change_ids) and proposal.end and row.intent and row.outcome):
+    if not ((back_numbers or cancellations.keys) and proposal.end and row.intent and row.outcome):
         return {}
-    lasting_fields_by_step = {}
+    ended_fields_by_step = {}
     omitted_numbers = set(back_numbers)
     for reversal in proposal.end.reversals:
-        lasting_fields = lasting_fields_by_step[reversal.number] = cancellations.list_lasting_fields(reversal)
-        if lasting_fields and len(lasting_fields) == len(reversal.fields):
+        ended_fields = ended_fields_by_step[reversal.number] = cancellations.list_ended_fields(reversal)
+        if ended_fields and len(ended_fields) == len(reversal.fields):
             omitted_numbers.add(reversal.number)
     intent = parse_write_intent(row.intent)
     args = find_action(proposal.action).parse_args(proposal.args)
     if not isinstance(args, SequenceArgs):
-        undo = omit_undo_fields(intent.inverse, lasting_fields_by_step[1])
+        undo = omit_undo_fields(intent.inverse, ended_fields_by_step[1])
     elif origin.plan:
         records = []
         for number, record in enumerate(_PROGRESS_ADAPTER.validate_python(origin.plan["progress"]), start=1):
             if number in omitted_numbers or record.intent is None:
                 records.append(replace(record, stage="not made"))
                 continue
-            step_undo = omit_undo_fields(record.intent.inverse, lasting_fields_by_step[number])
+            step_undo = omit_undo_fields(record.intent.inverse, ended_fields_by_step[number])
             records.append(replace(record, intent=replace(record.intent, inverse=step_undo)))
         undo = build_sequence_undo(parse_steps(args), records)
     else:
@@ -63,7 +63,7 @@ def build_undo_columns(
 
 
 def add_overwrite_warnings(preview: Preview, request: ChangeRequest, change_store: ChangeStore) -> Preview:
-    """Warn of each field that an undo changes, although a later change has set it for good."""
+    """Warn of each field that an undo changes, although a later change has set it."""
     if not request.undoes or not is_undo_of(change_store, request, request.undoes):
         return preview
     end = find_origin(change_store, change_store.read_row(request.undoes)).load_proposal().end
@@ -76,8 +76,8 @@ def add_overwrite_warnings(preview: Preview, request: ChangeRequest, change_stor
         if (subject.namespace, subject.name) != (reversal.write.namespace, reversal.write.name):
             continue
         warnings += [
-            f"it overwrites {field.dotted_path} of {subject.name}, which a later change has set for good"
-            for field in cancellations.list_lasting_fields(reversal)
+            f"it overwrites {field.dotted_path} of {subject.name}, which a later change has set"
+            for field in cancellations.list_ended_fields(reversal)
             if field.differs_between(before, after)
         ]
     return replace(preview, warnings=(*warnings, *preview.warnings))

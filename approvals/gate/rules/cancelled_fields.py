@@ -7,6 +7,7 @@ Guarantee: a field is cancelled only by a write. While that write is undecided, 
 
 from __future__ import annotations
 
+import math
 from collections.abc import Iterable
 from dataclasses import dataclass, replace
 from typing import Literal
@@ -39,15 +40,35 @@ class Cancellations:
     undecided_id: str = ""
     """A change that may still cancel a further field, because it runs or its outcome is not known."""
 
+    @property
+    def keys(self) -> frozenset[str]:
+        """The keys of the fields that no longer go back, because they were set for good or written back."""
+        return self.lasting_keys | self.back_keys
+
+    def list_ended_fields(self, reversal: Reversal) -> list[ReturnedField]:
+        """Return the fields of a signed reversal that no longer go back. Returns, undos and cards all ask here."""
+        return [
+            field
+            for field in reversal.fields
+            if _compute_reversal_key(reversal, field.dotted_path) in self.keys
+        ]
+
+    def list_ended_paths(self, end: End) -> list[tuple[int, str]]:
+        """Return the step's number and the path of each field that no longer goes back."""
+        return [
+            (reversal.number, field.dotted_path)
+            for reversal in end.reversals
+            for field in self.list_ended_fields(reversal)
+        ]
+
     def narrow_reversals(self, reversals: Iterable[Reversal]) -> list[Reversal]:
         """Return what is left to send. A restart is repeated only for a field that goes back or was written back."""
-        cancelled_keys = self.lasting_keys | self.back_keys
-        if not cancelled_keys:
+        if not self.keys:
             return list(reversals)
         remaining_reversals = []
         for reversal in reversals:
-            cancelled_fields = _select_fields(reversal, cancelled_keys)
-            if fields := tuple(field for field in reversal.fields if field not in cancelled_fields):
+            ended_fields = self.list_ended_fields(reversal)
+            if fields := tuple(field for field in reversal.fields if field not in ended_fields):
                 remaining_reversals.append(replace(reversal, fields=fields))
             elif reversal.is_restart:
                 remaining_reversals.append(reversal)
@@ -59,18 +80,6 @@ class Cancellations:
             restart
             for restart in remaining_reversals
             if _compute_reversal_key(restart, RESTART_PATH) not in self.back_keys
-        ]
-
-    def list_lasting_fields(self, reversal: Reversal) -> list[ReturnedField]:
-        """Return the fields of a signed reversal that were set for good."""
-        return _select_fields(reversal, self.lasting_keys)
-
-    def list_lasting_paths(self, end: End) -> list[tuple[int, str]]:
-        """Return the step's number and the path of each field that was set for good."""
-        return [
-            (reversal.number, field.dotted_path)
-            for reversal in end.reversals
-            for field in self.list_lasting_fields(reversal)
         ]
 
 
@@ -86,8 +95,11 @@ def build_audit_entries(fields: Iterable[CancelledField]) -> JsonValue:
     return entries
 
 
-def read_cancellations(audit: AuditLog, end: End) -> Cancellations:
-    """They are recorded for the change that wrote the fields, so they also apply after its end was moved."""
+def read_cancellations(audit: AuditLog, end: End, *, last_record: float = math.inf) -> Cancellations:
+    """They are recorded for the change that wrote the fields, so they also apply after its end was moved.
+
+    With `last_record`, a field counts as written only if the audit log said so up to that record.
+    """
     lasting_keys: set[str] = set()
     change_ids: list[str] = []
     back_keys: set[str] = set()
@@ -99,8 +111,10 @@ def read_cancellations(audit: AuditLog, end: End) -> Cancellations:
         if not entries:
             continue
         change_id = claim.get_text("change")
-        steps = _list_run_records(audit, change_id, record.seq, "intend", "step")
-        results = _list_run_records(audit, change_id, record.seq, "succeed", "fail", "stale")
+        steps = _list_run_records(audit, change_id, ("intend", "step"), after=record.seq, last=last_record)
+        results = _list_run_records(
+            audit, change_id, ("succeed", "fail", "stale"), after=record.seq, last=last_record
+        )
         for entry in entries:
             outcome = _judge_write(entry.get_int("step") or 0, steps, results)
             if outcome == "written" and entry.get_bool("back"):
@@ -139,18 +153,17 @@ def _judge_write(
     return "undecided" if stages and stages[-1] == "sending" else "unwritten"
 
 
-def _list_run_records(audit: AuditLog, change_id: str, claim_seq: int, *events: str) -> list[JsonView]:
+def _list_run_records(
+    audit: AuditLog, change_id: str, events: Iterable[str], *, after: int, last: float
+) -> list[JsonView]:
     records = [
         record
         for event in events
-        for record in audit.of_kind(f"change.{event}", after=claim_seq, mentioning=change_id)
+        for record in audit.of_kind(f"change.{event}", after=after, mentioning=change_id)
+        if record.seq <= last
     ]
     records.sort(key=lambda record: record.seq)
     return [JsonView(record.body) for record in records if record.body.get("change") == change_id]
-
-
-def _select_fields(reversal: Reversal, keys: frozenset[str]) -> list[ReturnedField]:
-    return [field for field in reversal.fields if _compute_reversal_key(reversal, field.dotted_path) in keys]
 
 
 def _compute_reversal_key(reversal: Reversal, path: str) -> str:

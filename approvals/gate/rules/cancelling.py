@@ -15,6 +15,7 @@ from contextlib import suppress
 from dataclasses import replace
 from typing import Any
 
+from interlock.approvals.clusters.actions.drain import Drain
 from interlock.approvals.clusters.actions.end_change import KEEP_ACTION
 from interlock.approvals.clusters.ownership import is_deployer_paused, is_pause
 from interlock.approvals.contract.action import Action
@@ -29,11 +30,11 @@ from interlock.approvals.gate.rules.cancelled_fields import RESTART_PATH, read_c
 from interlock.approvals.gate.rules.end_order import (
     AwaitedEnd,
     is_overlap,
-    iter_awaited_ends,
     iter_related_ends,
     list_end_fields,
     list_end_targets,
     list_live_pauses,
+    list_owed_ends,
     open_paused_deployers,
     require_end_within_pause,
 )
@@ -71,12 +72,12 @@ def list_cancelled_fields(
     if args.until or context.is_return or isinstance(action, PullRequestAction):
         return ()
     targets = {operation.target for operation in list_requested_operations(action.name, args)}
-    awaited_ends = [
+    owed_ends = [
         other
-        for other in iter_awaited_ends(change_store, args.cluster)
+        for other in list_owed_ends(change_store, args.cluster)
         if any(target in targets for target, _ in other.fields)
     ]
-    if not awaited_ends:
+    if not owed_ends:
         return ()
     observed = action.read_current_state(args, _open_targets(context, targets))
     observed_steps: Sequence[tuple[SequenceStep, ObservedState]] = [(SequenceStep(0, action, args), observed)]
@@ -84,7 +85,7 @@ def list_cancelled_fields(
         observed_steps = observed.steps
     reversals = [
         (other, reversal)
-        for other in awaited_ends
+        for other in owed_ends
         for reversal in _list_cancellable_reversals(change_store, other)
     ]
     cancelled_fields: list[CancelledField] = []
@@ -93,12 +94,14 @@ def list_cancelled_fields(
         for other, reversal in reversals:
             if (step.target, state.object.uid) != (reversal.build_target(args.cluster), reversal.uid):
                 continue
-            if _is_restart_after_write_back(step, other, reversal, cancelled_fields):
+            if _is_restart_after_write_back(step, other, reversal, cancelled_fields, change_store):
                 restart = _name_field(other, reversal, RESTART_PATH, step.target, step.number)
                 cancelled_fields.append(replace(restart, is_written_back=True))
             changed_fields = [field for field in reversal.fields if _changes_field(step, state, field)]
             other_fields = [field for field in reversal.fields if field not in changed_fields]
-            repeated_fields = [field for field in other_fields if _repeats_field(step, state, field)]
+            repeated_fields = [
+                field for field in other_fields if not other.is_skipped and _repeats_field(step, state, field)
+            ]
             if repeated_fields:
                 _reject_paused_object(state.object, context, change_store, args.cluster)
             set_fields += [SetField(other, reversal, field) for field in (*changed_fields, *repeated_fields)]
@@ -213,8 +216,13 @@ def _name_set_fields(
         return []
     before = normalize_object(observed.object.raw)
     after = _predict_content(step, observed)
+    if isinstance(step.action, Drain):
+        # A drained node must stay cordoned, so no return beneath an uncordon may survive.
+        marked_fields = [entry for entry in set_fields if not entry.owner.is_skipped]
+    else:
+        marked_fields = mark_written_back(set_fields, change_store, signer, before=before, after=after)
     named_fields = []
-    for entry in mark_written_back(set_fields, change_store, signer, before=before, after=after):
+    for entry in marked_fields:
         named_field = _name_field(
             entry.owner, entry.reversal, entry.field.dotted_path, step.target, step.number
         )
@@ -223,11 +231,26 @@ def _name_set_fields(
 
 
 def _is_restart_after_write_back(
-    step: SequenceStep, other: AwaitedEnd, reversal: Reversal, earlier_fields: Sequence[CancelledField]
+    step: SequenceStep,
+    other: AwaitedEnd,
+    reversal: Reversal,
+    earlier_fields: Sequence[CancelledField],
+    change_store: ChangeStore,
 ) -> bool:
-    """Return whether the step makes the restart that the return would repeat, as an undo does."""
-    is_after_write_back = any(field.is_written_back and field.change == other.id for field in earlier_fields)
-    return reversal.is_restart and step.action.name == RESTART_ACTION and is_after_write_back
+    """Return whether the step makes the restart that the return would repeat, as an undo does.
+
+    While a field is still to go back, the pods start with its temporary value, and the restart stays owed.
+    """
+    if not (reversal.is_restart and step.action.name == RESTART_ACTION):
+        return False
+    own_fields = [field for field in earlier_fields if field.change == other.id]
+    set_paths = {(field.reversal, field.path) for field in own_fields}
+    owed_paths = {
+        (entry.number, path)
+        for entry in _list_cancellable_reversals(change_store, other)
+        for path in entry.paths
+    }
+    return owed_paths <= set_paths and any(field.is_written_back for field in own_fields)
 
 
 def _changes_field(step: SequenceStep, observed: ObservedState, field: ReturnedField) -> bool:
@@ -284,8 +307,9 @@ def _describe_cancellations(change_store: ChangeStore, fields: Sequence[Cancelle
     warnings = []
     for (change_id, target, is_written_back), paths in paths_by_return.items():
         subject = f"{join_first_names([*dict.fromkeys(paths)], len(paths))} of {target.name}"
-        effect = f"sets {subject} back early" if is_written_back else f"cancels the return of {subject}"
         ending = change_store.read_row(change_id).ending
+        timing = "late" if ending and ending.state == "skipped" else "early"
+        effect = f"sets {subject} back {timing}" if is_written_back else f"cancels the return of {subject}"
         time_text = f" at {ending.at:%Y-%m-%d %H:%M} UTC" if ending else ""
         warnings.append(f"it {effect}, which {change_id} was to set back{time_text}")
     return warnings

@@ -5,7 +5,7 @@ A change that prolongs another takes that change's place in the order.
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, replace
 from datetime import datetime
@@ -16,7 +16,8 @@ from interlock.approvals.contract.model import Target
 from interlock.approvals.gate.proposal import End, Proposal
 from interlock.approvals.gate.returned_fields import is_within_path
 from interlock.approvals.gate.rules.cancelled_fields import read_cancellations
-from interlock.approvals.gate.store import ChangeStore
+from interlock.approvals.gate.store import ChangeRow, ChangeStore
+from interlock.approvals.record.missed_returns import list_rows_owing_returns
 from interlock.core.errors import BadInput, PolicyDenied
 
 Fields = set[tuple[Target, str]]
@@ -32,6 +33,8 @@ class AwaitedEnd:
     fields: Fields
     deployers: tuple[Target, ...]
     """What it pauses."""
+    is_skipped: bool = False
+    """Whether the return was skipped instead, and is owed by hand. Only `list_owed_ends` returns these."""
 
     def is_inside(self, end: End | None) -> bool:
         """Return whether it was made after the change with this end. A change that is only planned has no origin."""
@@ -46,15 +49,33 @@ class AwaitedEnd:
 
 
 def iter_awaited_ends(change_store: ChangeStore, cluster: str) -> Iterator[AwaitedEnd]:
-    for row in change_store.list_ending_changes():
-        if row.cluster != cluster or not (row.ending and row.ending.is_awaited):
+    rows = (row for row in change_store.list_ending_changes() if row.ending and row.ending.is_awaited)
+    return _iter_ends(rows, cluster)
+
+
+def list_owed_ends(change_store: ChangeStore, cluster: str) -> list[AwaitedEnd]:
+    """Return the awaited ends, and the skipped ones that no approver has settled."""
+    skipped_rows = (
+        row
+        for row in list_rows_owing_returns(change_store)
+        if row.ending and row.ending.state == "skipped" and not row.ending.settlement
+    )
+    return [*iter_awaited_ends(change_store, cluster), *_iter_ends(skipped_rows, cluster)]
+
+
+def _iter_ends(rows: Iterable[ChangeRow], cluster: str) -> Iterator[AwaitedEnd]:
+    for row in rows:
+        if row.cluster != cluster or row.ending is None:
             continue
         with suppress(PolicyDenied):  # Anyone who can insert rows can store any content.
             proposal = row.load_proposal()
             if proposal.end and proposal.id == row.id:
                 fields = list_end_fields(cluster, proposal.end)
                 deployers = list_paused_deployers(cluster, proposal.end)
-                yield AwaitedEnd(row.id, row.ending.at, proposal.end, fields, deployers)
+                is_skipped = row.ending.state == "skipped"
+                yield AwaitedEnd(
+                    row.id, row.ending.at, proposal.end, fields, deployers, is_skipped=is_skipped
+                )
 
 
 def iter_related_ends(change_store: ChangeStore, cluster: str, end: End) -> Iterator[AwaitedEnd]:
@@ -101,7 +122,8 @@ def require_end_within_pause(pauses: Sequence[AwaitedEnd], until: str) -> None:
         raise PolicyDenied(
             f"{pause.id} has paused what deploys it; a change is allowed if it ends no later than the pause",
             rule="gitops-owned",
-            hint=f"add until={pause.at:%Y-%m-%dT%H:%M:%SZ} or an earlier end, or make a lasting change in Git",
+            hint=f"add until={pause.at:%Y-%m-%dT%H:%M:%SZ} or an earlier end, or make a lasting change in Git; "
+            "to take a temporary change back, request end-change",
         )
 
 

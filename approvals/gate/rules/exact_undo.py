@@ -5,7 +5,7 @@ Mechanism: each proposal signs the digest of its reversed difference. An undo mu
 Guarantee: an undo that loses data, adds access or exposes something keeps its usual quorum.
 So does a second undo, or one of a recreated object, a custom resource, a Service other than a plain `ClusterIP`, a
 node, a task, a sync, a creation or a deletion. Lowering a limit again and going back to zero replicas do count as
-exact undos.
+exact undos. Going back to a value that was only temporary does not.
 
 The change must have run within the last 24 hours, while the switch was on. The undo keeps its risk, so rules,
 groups and freezes still apply.
@@ -24,6 +24,7 @@ from interlock.approvals.gate.proposal import Proposal
 from interlock.approvals.gate.rules.checks import get_proposal_approval_requirements
 from interlock.approvals.gate.rules.effective_policy import EffectivePolicy
 from interlock.approvals.gate.rules.night_gate import judge_night_effect
+from interlock.approvals.gate.rules.temporary_values import follows_temporary_value
 from interlock.approvals.gate.targets import RECORD_PERIOD, RecordEntry, list_operations
 from interlock.core.assessment.bounds import list_bound_changes, list_harms_of_bounds
 from interlock.core.assessment.routine import EXCLUDING_RULES, ROLLOUT_MARK_PATHS, can_expose_without_finding
@@ -82,7 +83,7 @@ def _find_undone_proposal(
         if entry.proposal.undo_diff == proposal.undo_diff:
             return None  # The record has the newest first, so this undo has already run.
         if entry.proposal.undo_diff == digest:
-            return entry.proposal
+            return None if follows_temporary_value(entry.proposal) else entry.proposal
     return None
 
 

@@ -14,8 +14,8 @@ from interlock.approvals.gate.rules.effective_policy import EffectivePolicy, bui
 from interlock.approvals.gate.rules.ends import EndPlan
 from interlock.approvals.gate.rules.exact_undo import add_undo_terms
 from interlock.approvals.gate.rules.places import add_place_terms, inherit_place_terms
-from interlock.approvals.gate.rules.recent_bounds import list_small_changes
 from interlock.approvals.gate.rules.routine import describe_routine_change
+from interlock.approvals.gate.rules.temporary_values import list_revocable_changes
 from interlock.approvals.gate.targets import RecordEntry
 
 
@@ -69,7 +69,9 @@ def _add_own_terms(
             preview,
             build_action_scope(proposal),
             context,
-            list_small_changes=partial(list_small_changes, record=record, effective_policy=effective_policy),
+            list_small_changes=partial(
+                list_revocable_changes, record=record, effective_policy=effective_policy
+            ),
         )
         proposal = replace(proposal, routine=bool(reason))
     proposal = add_undo_terms(proposal, preview, record, effective_policy)

@@ -3,6 +3,8 @@
 Threat: a forged row names any value as its earlier one, so that writing it passes by a real return's signatures.
 Mechanism: the value comes from a sealed proposal, and the audit log must say that its return is still to be sent.
 Guarantee: only the newest change of a field is written back, and the returns beneath it stay as they were signed.
+
+A return that was skipped can be written back too. Nothing else cancels it, because it would write nothing.
 """
 
 from __future__ import annotations
@@ -52,6 +54,11 @@ def mark_written_back(
     The fields are in the order of their reversals. `before` and `after` are the step's object, normalized.
     Without a signer nothing is verified, so the result is only a prediction.
     """
+    set_fields = [
+        entry
+        for entry in set_fields
+        if not entry.owner.is_skipped or _replaces_stuck_value(entry, set_fields, before=before, after=after)
+    ]
     back_fields = [
         entry
         for entry in set_fields
@@ -69,9 +76,22 @@ def mark_written_back(
         )
         if entry in back_fields:
             marked_fields.append(replace(entry, is_written_back=True))
+        elif entry.owner.is_skipped:
+            continue
         elif not is_beneath or entry.field.differs_between(returned_content, after):
             marked_fields.append(entry)
     return marked_fields
+
+
+def _replaces_stuck_value(
+    entry: SetField, set_fields: Sequence[SetField], *, before: Object, after: Object
+) -> bool:
+    """Return whether the step does to this field what its skipped return would have done."""
+    own_fields = [
+        other.field for other in set_fields if other.owner.id == entry.owner.id and other.overlaps(entry)
+    ]
+    is_stuck = any(field.holds_written_value(before) for field in own_fields)
+    return is_stuck and _ends_as_returned(entry, set_fields, after)
 
 
 def _is_newest(entry: SetField, set_fields: Sequence[SetField]) -> bool:

@@ -114,6 +114,13 @@ def test_a_requesters_own_denial_keeps_the_night_rule(shop):
     assert shop.say("ana", shop.scale("ana", 21)).state == "APPROVED"
 
 
+def test_a_temporary_value_does_not_come_back_as_the_taking_back_of_growth(shop):
+    request = AMOUNT_BY_NAME["quota"].build_requests(50)[-1]
+    temporary = shop.run_change(shop.request_action({**request, "args": {**request["args"], "until": "2h"}}))
+    assert temporary.card.need["quorum"] == 2
+    assert run_edits(shop, "quota", 100, 50) == [1, 2]
+
+
 def test_taking_back_growth_of_the_last_day_is_routine(shop):
     run_edits(shop, "quota", 400)
     change = shop.request_action(AMOUNT_BY_NAME["quota"].build_requests(120)[-1])
