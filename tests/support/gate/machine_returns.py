@@ -3,6 +3,7 @@
 The model watches the cluster. A write of a return must be the exact reverse of a write that it saw, once.
 It must not touch a field that a later signed change has set for good, also after a backup was restored.
 A change that writes back the newest temporary value needs no keep, and the returns beneath it are still owed.
+No undo makes a temporary value last with a lower quorum, and no return uncordons a drained node.
 """
 
 from __future__ import annotations
@@ -35,8 +36,9 @@ from interlock.core.store.tables import change as change_table
 from tests.approvals.tasks.gate import build_edit_step, build_step
 from tests.support.gate.ends import APPLICATIONS, PAUSE, SYNC_POLICY, EndGate, build_scale, build_steps
 from tests.support.gate.machine_watch import Died, Violated
+from tests.support.gate.night import activate_signed_bundle
 from tests.support.gate.properties.shop import AUTOSCALERS, DEPLOYMENTS, build_edit
-from tests.support.gate.world import HEADER, RULES
+from tests.support.gate.world import RULES
 
 HOUR = timedelta(hours=1)
 FREEZE = {
@@ -47,6 +49,7 @@ FORBID_BEN = '@id("x") forbid (principal == Interlock::Person::"oidc:ben", actio
 RANKER = DEPLOYMENTS, "shop", "ranker"
 WEB = DEPLOYMENTS, "shop", "web"
 AUTOSCALER = AUTOSCALERS, "shop", "api"
+NODE = "nodes", "", "busy"
 WEIGHTS = {
     "make": 8,
     "work": 8,
@@ -61,6 +64,8 @@ WEIGHTS = {
     "outlast_with_earlier_request": 1,
     "undo_lasting": 1,
     "write_back": 2,
+    "redo_zero": 1,
+    "drain": 1,
     "back_up": 1,
     "restore": 2,
 }
@@ -237,6 +242,39 @@ class ReturnMachine(RuleBasedStateMachine):
         if change and change.state == "PROPOSED":
             self.gate.run_change(change)
             self.work(0)
+
+    def redo_zero(self, number):
+        """A workload is stopped for a while and started again, perhaps after a missed return. That is undone."""
+        path = ("spec", "replicas")
+        count = self.gate.count_replicas()
+        self.make_timed(build_scale("ranker", 0), minutes=30, twist_number=0)
+        if self.gate.count_replicas():
+            return
+        if number % 2:
+            self.gate.wait(hours=2)
+        change = self.request_lasting(RANKER, path, count + number // 2 % 2, Random(number))
+        if change and self.gate.run_change(change).state == "SUCCEEDED":
+            undo = self.gate.request_undo(change)
+            self.set_fields[undo.id] = [(RANKER, path)]
+            self.tally["redone zeros"] += 1
+            if undo.state == "PROPOSED" and self.gate.load_proposal(undo).undo_quorum:
+                self.violations.append("an undo would make a temporary value last with a lower quorum")
+
+    def drain(self, number):
+        """A node is cordoned for a while, perhaps uncordoned for a shorter one, and then drained."""
+        node_args = {"name": NODE[2]}
+        self.gate.board.edit(*NODE, {"spec": {"unschedulable": None}})
+        self.make_timed({"action": "cordon", "args": node_args}, minutes=120, twist_number=0)
+        if number % 3:
+            self.make_timed({"action": "uncordon", "args": node_args}, minutes=30, twist_number=0)
+        change = self.gate.request_action({"action": "drain", "args": node_args})
+        if change.state == "PROPOSED":
+            self.set_fields[change.id] = [(NODE, ("spec", "unschedulable"))]
+            # A node that is cordoned already gets no write for the model to watch.
+            if (outcome := self.gate.run_change(change).outcome) and outcome.changed:
+                mark_outlasted(self.writes, NODE, ("spec", "unschedulable"))
+            self.reach_end(0)
+            self.reach_end(0)
 
     def back_up(self, number):
         """The backup may hold a return that is requested, approved or claimed."""
@@ -415,8 +453,9 @@ class ReturnMachine(RuleBasedStateMachine):
         changes = {
             "defaults": {"executions_per_hour": 100},
             "freezes": [FREEZE] * ("freeze" in self.obstacles),
+            "urgent_fixes": True,
         }
-        self.gate.bundle({**HEADER, "changes": changes}, RULES + FORBID_BEN * ("right" in self.obstacles))
+        activate_signed_bundle(self.gate, changes, RULES + FORBID_BEN * ("right" in self.obstacles))
         self.gate.rules()
 
     def pass_point(self, point):
@@ -444,6 +483,8 @@ class ReturnMachine(RuleBasedStateMachine):
 
     def check_write(self, key):
         gate = self.gate
+        if key[0] == "pods":  # A drain has evicted it.
+            return
         gate.board.run_controllers(key)
         before, stamp = self.departure
         fields = [(c.path, c.before, c.after) for c in diff_objects(before, gate.board.objects[key]).changes]
@@ -489,7 +530,7 @@ class ReturnMachine(RuleBasedStateMachine):
         is_written_back = bool(awaited_writes) and new_values == [awaited_writes[-1].earlier]
         # A row that somebody made due again may raise what a change needs.
         is_rewound = any(case.is_rewound for case in self.cases.values())
-        if is_written_back and not (needs_keep and is_rewound):
+        if is_written_back and proposal.action != "drain" and not (needs_keep and is_rewound):
             self.tally["written back"] += 1
             awaited_writes[-1].is_outlasted = True
             cancelled_ids = {entry.change for entry in proposal.cancels}
