@@ -77,6 +77,7 @@ OTHER: dict[str, Any] = {
     "bounds": (BoundChange("web", ("spec", "replicas"), 3, 2),),
     "undo_diff": "other",
     "undo_quorum": 1,
+    "replaces_temporary": True,
     "terms": "a" * 64,
     "end": End(NOW, (), ()),
     "returns": "chg-2",
