@@ -78,6 +78,7 @@ OTHER: dict[str, Any] = {
     "undo_diff": "other",
     "undo_quorum": 1,
     "replaces_temporary": True,
+    "inherited_actions": (ImpliedAction("keep-change", "high", "shop"),),
     "terms": "a" * 64,
     "end": End(NOW, (), ()),
     "returns": "chg-2",
