@@ -417,7 +417,7 @@
       change: A change that did not go back is open until somebody settles it, also an old one. `interlock proposals` lists it, and changes that must still go back.
       action: Undo each, or run `interlock settle ID --applied --reason TEXT`. In scripts, choose changes with `--state`.
     - settings: [approvals.enabled]
-      change: The stage `gone` no longer says that this change ended the symptom. `unknown` only says that the symptom could not be measured.
+      change: The stage `gone` no longer says that this change ended the symptom, and can follow `not_helped`. `unknown` only says that the symptom could not be measured.
       action: Check scripts that read `follow_up`.
   details:
     - An open proposal that would cancel a return ends as stale; request it again. After a restore, request the undos that it lists.
