@@ -339,14 +339,6 @@ def test_the_undo_of_a_missed_return_leaves_what_was_set_for_good(gate, request_
     assert read_limits(gate) == (2, 80)
 
 
-def test_an_undo_that_was_not_narrowed_warns_of_what_it_overwrites(gate):
-    temporary = gate.make_until(SCALE_UP)
-    make_lasting(gate, build_scale("ranker", 6))
-    assert gate.request_undo(temporary).card.warnings[0] == (
-        "it overwrites spec.replicas of ranker, which a later change has set"
-    )
-
-
 @pytest.mark.parametrize("is_written_back", [False, True])
 def test_no_card_shows_a_field_that_a_later_change_has_set_as_kept_or_going_back(gate, is_written_back):
     _, earlier_max = read_limits(gate)

@@ -31,7 +31,7 @@ from interlock.approvals.gate.connector import ClusterConnection, ClusterConnect
 from interlock.approvals.gate.decisions import Decision, SignedDecision, Signer
 from interlock.approvals.gate.execution.audit_lookup import has_claim_record, has_final_event_record
 from interlock.approvals.gate.execution.locks import UseCounts, read_free_locks
-from interlock.approvals.gate.proposal import Proposal, parse_and_verify_proposal
+from interlock.approvals.gate.proposal import Proposal, parse_and_verify_proposal, parse_stored_request
 from interlock.approvals.gate.rules.cancelled_fields import read_cancellations
 from interlock.approvals.gate.rules.cancelling import (
     allow_same_values,
@@ -55,6 +55,7 @@ from interlock.approvals.gate.rules.end_order import open_paused_deployers
 from interlock.approvals.gate.rules.ends import describe_next_return
 from interlock.approvals.gate.rules.exact_undo import is_safe_undo
 from interlock.approvals.gate.rules.night_gate import NightGate, judge_night_effect
+from interlock.approvals.gate.rules.overtaken_undo import reject_overtaken_undo
 from interlock.approvals.gate.rules.places import require_still_confined
 from interlock.approvals.gate.rules.recent_bounds import add_recent_changes
 from interlock.approvals.gate.rules.routine import describe_routine_change
@@ -175,6 +176,7 @@ class PreflightValidator:
             reject_restored_end(self.change_store.audit, proposal)
             require_timely_end(self.change_store, self.signer, proposal)
             preview = _check_access_and_target_state(validated, record, self.change_store)
+            self._require_undo_not_overtaken(row, preview)
             if proposal.keeps:
                 self._require_same_kept_fields(proposal)
                 record = [*record, *read_kept_record(self.change_store, self.signer, proposal.keeps)]
@@ -284,6 +286,13 @@ class PreflightValidator:
                 self.change_store.audit, entry.proposal.digest, proposal.record
             ):
                 raise ProposalInvalid(f"{entry.proposal.id} did the same after this was proposed", "stale")
+
+    def _require_undo_not_overtaken(self, row: ChangeRow, preview: Preview) -> None:
+        """A later write need not show in the preview, as when a drain finds its node cordoned."""
+        try:
+            reject_overtaken_undo(parse_stored_request(row.request), preview, self.change_store)
+        except (BadInput, PolicyDenied) as error:
+            raise ProposalInvalid("; ".join(filter(None, (error.message, error.hint))), "stale") from None
 
     def _require_same_kept_fields(self, proposal: Proposal) -> None:
         """Raise ProposalInvalid if the card of a keep shows a field that is no longer to go back."""

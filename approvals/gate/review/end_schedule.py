@@ -63,6 +63,8 @@ class _Step:
     is_news: bool = False
     starts_return: bool = False
     undo_columns: dict[str, JsonValue] = field(default_factory=dict)
+    back_numbers: Collection[int] = ()
+    """The steps of a skipped return that are back."""
 
 
 @dataclass(frozen=True)
@@ -235,7 +237,8 @@ class EndSchedule:
         stays_paused = self._is_still_paused(signed_end)
         survey = self._survey_return(signed_end)
         read_numbers = list_sent_numbers(self.change_store.audit, signed_end.proposal, is_read_back=True)
-        undo_columns = self._build_undo_columns(signed_end, survey.back_numbers if survey else read_numbers)
+        back_numbers = survey.back_numbers if survey else read_numbers
+        undo_columns = self._build_undo_columns(signed_end, back_numbers)
         ending = _mark_skipped(ending, reason).model_copy(
             update={
                 "is_paused": stays_paused,
@@ -244,7 +247,7 @@ class EndSchedule:
             }
         )
         due_at = now + _PAUSE_CHECK_INTERVAL if stays_paused else None
-        return _Step(ending, due_at, is_news=True, undo_columns=undo_columns)
+        return _Step(ending, due_at, is_news=True, undo_columns=undo_columns, back_numbers=back_numbers)
 
     def _build_undo_columns(
         self, signed_end: SignedEnd, back_numbers: Collection[int]
@@ -279,6 +282,8 @@ class EndSchedule:
                 transaction.update_columns(**step.undo_columns)
             if ending and step.is_news:
                 audit_fields = {"ending": ending.state, "return": ending.by}
+                if step.back_numbers:
+                    audit_fields["back"] = " ".join(map(str, sorted(step.back_numbers)))
                 transaction.record_event(
                     "end", actor=SYSTEM_ACTOR, note=ending.format_status(), audit_fields=audit_fields
                 )

@@ -25,7 +25,6 @@ from interlock.approvals.gate.decisions import Signer
 from interlock.approvals.gate.proposal import ChangeRequest, Proposal
 from interlock.approvals.gate.review.earlier_requests import list_earlier_authors
 from interlock.approvals.gate.review.keeping import plan_keeping
-from interlock.approvals.gate.review.remaining_undo import add_overwrite_warnings
 from interlock.approvals.gate.rules.cancelling import (
     add_cancellations,
     allow_same_values,
@@ -45,6 +44,7 @@ from interlock.approvals.gate.rules.ends import (
     require_possible_end,
 )
 from interlock.approvals.gate.rules.night_gate import judge_night_effect
+from interlock.approvals.gate.rules.overtaken_undo import reject_overtaken_undo
 from interlock.approvals.gate.rules.quorum_terms import add_quorum_terms
 from interlock.approvals.gate.rules.recent_bounds import add_recent_changes
 from interlock.approvals.gate.rules.temporary_values import replaces_temporary_value
@@ -127,6 +127,7 @@ class ProposalBuilder:
                 action, args, replace(connection, context=context), allow_owned=allow_owned
             ),
         )
+        reject_overtaken_undo(request, preview, self._change_store)
         audit_size = self._change_store.audit.size()  # The record must show every claim up to here.
         record = read_recent_record(self._change_store, row.id, list_requested_operations(action.name, args))
         preview = add_recent_changes(preview, record, effective_policy)
@@ -194,7 +195,6 @@ class ProposalBuilder:
         proposal = replace(proposal, terms=compute_proposal_terms(proposal, effective_policy))
         if freeze := frozen(effective_policy.changes, attributes, now):
             preview = replace(preview, warnings=(_describe_freeze(freeze, proposal), *preview.warnings))
-        preview = add_overwrite_warnings(preview, request, self._change_store)
         preview = add_record_lines(preview, record)
         card = build_approval_card(action, args, preview, proposal, requirements, self._redactor)
         card = self._add_readers(card, action, args, observed, connection)

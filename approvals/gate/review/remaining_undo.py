@@ -1,27 +1,21 @@
 """Narrows the undo of a change to what its return did not take back, and no later change has set.
 
-Some arguments cannot leave out one field, such as a whole list. The undo's card then warns of what it overwrites.
+Some arguments cannot leave out one field, such as a whole list. `overtaken_undo` then refuses the undo.
 """
 
 from __future__ import annotations
 
 from collections.abc import Collection
 from dataclasses import replace
-from itertools import product
 
 from pydantic import JsonValue, TypeAdapter
 
-from interlock.approvals.contract.model import Preview
-from interlock.approvals.gate.proposal import ChangeRequest
 from interlock.approvals.gate.review.undo_fields import omit_undo_fields
-from interlock.approvals.gate.rules.cancelled_fields import Cancellations, read_cancellations
-from interlock.approvals.gate.store import ChangeRow, ChangeStore, parse_write_intent, serialize_write_intent
-from interlock.approvals.record.end_links import find_origin
-from interlock.approvals.record.undo_links import is_undo_of
+from interlock.approvals.gate.rules.cancelled_fields import Cancellations
+from interlock.approvals.gate.store import ChangeRow, parse_write_intent, serialize_write_intent
 from interlock.approvals.registry import find_action
 from interlock.approvals.sequences.arguments import SequenceArgs, parse_steps
 from interlock.approvals.sequences.progress import StepProgress, build_sequence_undo
-from interlock.core.clusters.objects import KubeObject, build_ref
 from interlock.core.strict_model import defer_type_adapter
 
 _PROGRESS_ADAPTER: TypeAdapter[list[StepProgress]] = defer_type_adapter(list[StepProgress])
@@ -60,24 +54,3 @@ def build_undo_columns(
         "intent": serialize_write_intent(replace(intent, inverse=undo)),
         "outcome": {**row.outcome, "inverse": inverse},
     }
-
-
-def add_overwrite_warnings(preview: Preview, request: ChangeRequest, change_store: ChangeStore) -> Preview:
-    """Warn of each field that an undo changes, although a later change has set it."""
-    if not request.undoes or not is_undo_of(change_store, request, request.undoes):
-        return preview
-    end = find_origin(change_store, change_store.read_row(request.undoes)).load_proposal().end
-    if end is None:
-        return preview
-    cancellations = read_cancellations(change_store.audit, end)
-    warnings = []
-    for reversal, (before, after) in product(end.reversals, preview.versions):
-        subject = build_ref(KubeObject(before))
-        if (subject.namespace, subject.name) != (reversal.write.namespace, reversal.write.name):
-            continue
-        warnings += [
-            f"it overwrites {field.dotted_path} of {subject.name}, which a later change has set"
-            for field in cancellations.list_ended_fields(reversal)
-            if field.differs_between(before, after)
-        ]
-    return replace(preview, warnings=(*warnings, *preview.warnings))

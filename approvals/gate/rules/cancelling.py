@@ -48,6 +48,7 @@ from interlock.approvals.gate.targets import (
     read_recent_record,
 )
 from interlock.approvals.pull_requests.action import PullRequestAction
+from interlock.approvals.record.missed_returns import find_settling_change
 from interlock.approvals.sequences.arguments import SequenceStep
 from interlock.approvals.sequences.preview import ObservedSequence
 from interlock.core.clusters.object_diff import Object, normalize_object
@@ -76,6 +77,7 @@ def list_cancelled_fields(
         other
         for other in list_owed_ends(change_store, args.cluster)
         if any(target in targets for target, _ in other.fields)
+        and not (other.is_skipped and find_settling_change(change_store, change_store.read_row(other.id)))
     ]
     if not owed_ends:
         return ()

@@ -123,7 +123,7 @@ def require_end_within_pause(pauses: Sequence[AwaitedEnd], until: str) -> None:
             f"{pause.id} has paused what deploys it; a change is allowed if it ends no later than the pause",
             rule="gitops-owned",
             hint=f"add until={pause.at:%Y-%m-%dT%H:%M:%SZ} or an earlier end, or make a lasting change in Git; "
-            "to take a temporary change back, request end-change",
+            "to take a temporary change back, request end-change, or gitops-resume if its return was skipped",
         )
 
 

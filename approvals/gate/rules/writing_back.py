@@ -57,7 +57,7 @@ def mark_written_back(
     set_fields = [
         entry
         for entry in set_fields
-        if not entry.owner.is_skipped or _replaces_stuck_value(entry, set_fields, before=before, after=after)
+        if not entry.owner.is_skipped or _ends_as_returned(entry, set_fields, after)
     ]
     back_fields = [
         entry
@@ -81,17 +81,6 @@ def mark_written_back(
         elif not is_beneath or entry.field.differs_between(returned_content, after):
             marked_fields.append(entry)
     return marked_fields
-
-
-def _replaces_stuck_value(
-    entry: SetField, set_fields: Sequence[SetField], *, before: Object, after: Object
-) -> bool:
-    """Return whether the step does to this field what its skipped return would have done."""
-    own_fields = [
-        other.field for other in set_fields if other.owner.id == entry.owner.id and other.overlaps(entry)
-    ]
-    is_stuck = any(field.holds_written_value(before) for field in own_fields)
-    return is_stuck and _ends_as_returned(entry, set_fields, after)
 
 
 def _is_newest(entry: SetField, set_fields: Sequence[SetField]) -> bool:

@@ -1,0 +1,111 @@
+"""The undo of a temporary change never writes a field that a later change, a drain or a return has set since."""
+
+from __future__ import annotations
+
+import pytest
+
+from tests.approvals.test_cancelled_returns import SCALE_UP, build_limits, make_lasting, read_limits
+from tests.support.gate.action_cases import CLUSTER_REQUESTS
+from tests.support.gate.ends import PAUSE, build_scale, build_steps, open_end_gate
+
+gate = pytest.fixture(open_end_gate)
+
+
+def assert_undo_is_refused(gate, temporary, later_change):
+    undo = gate.request_undo(temporary)
+    assert undo.state == "DENIED"
+    assert f"which {later_change.id} has set since" in undo.note
+    assert "request the values that you want" in undo.note
+
+
+@pytest.mark.parametrize("is_skipped", [False, True])
+@pytest.mark.parametrize("is_written_back", [False, True])
+def test_an_undo_never_overwrites_a_lasting_change(gate, is_skipped, is_written_back):
+    _, earlier_max = read_limits(gate)
+    temporary = gate.make_until(build_limits(min_replicas=3, max_replicas=70))
+    gate.wait(hours=4 if is_skipped else 0)
+    if is_written_back:
+        make_lasting(gate, build_limits(max_replicas=earlier_max))
+    make_lasting(gate, build_limits(max_replicas=80))
+    gate.wait(seconds=1)
+    undo = gate.request_undo(temporary)
+    if undo.state == "PROPOSED":
+        gate.run_change(undo)
+    else:
+        assert ("interlock settle" in undo.note) == is_skipped
+        make_lasting(gate, build_limits(min_replicas=2))
+    assert (read_limits(gate), gate.reload(temporary).awaits_settling) == ((2, 80), False)
+
+
+def test_the_refusal_names_the_later_change_and_the_same_value_can_be_requested(gate):
+    temporary = gate.make_until(SCALE_UP)
+    assert_undo_is_refused(gate, temporary, make_lasting(gate, build_scale("ranker", 6)))
+    make_lasting(gate, build_scale("ranker", 2))
+
+
+def test_a_change_that_ran_just_before_does_not_hinder_the_undo(gate):
+    make_lasting(gate, build_scale("ranker", 3))
+    assert gate.run_change(gate.request_undo(gate.make_until(SCALE_UP))).state == "SUCCEEDED"
+
+
+@pytest.mark.parametrize("is_undone", [False, True])
+def test_a_later_temporary_change_hinders_the_undo_until_it_is_back(gate, is_undone):
+    outer = gate.make_until(SCALE_UP, "4h")
+    inner = gate.make_until(build_scale("ranker", 6), "1h")
+    assert_undo_is_refused(gate, outer, inner)
+    if is_undone:
+        gate.run_change(gate.request_undo(inner))
+    gate.wait(hours=1)
+    assert gate.run_change(gate.request_undo(outer)).state == "SUCCEEDED"
+
+
+@pytest.mark.parametrize("is_skipped", [False, True])
+def test_an_undo_that_a_drain_overtook_is_stale(gate, is_skipped):
+    drain = CLUSTER_REQUESTS["drain"]
+    cordon = {"action": "cordon", "args": {"name": drain["args"]["name"]}}
+    temporary = gate.make_until(build_steps(cordon, SCALE_UP))
+    gate.wait(hours=4 if is_skipped else 0)
+    undo = gate.request_undo(temporary)
+    drained = gate.run_change(gate.request_action(drain))
+    gate.wait(seconds=1)
+    undo = gate.run_change(undo)
+    assert (undo.state, drained.id in undo.note) == ("STALE", True)
+    make_lasting(gate, build_scale("ranker", 2))
+    assert not gate.reload(temporary).awaits_settling
+
+
+def test_undoing_an_inner_change_after_a_manual_edit_leaves_the_return_beneath_it(gate):
+    gate.make_until(SCALE_UP, "4h")
+    inner = gate.make_until(build_scale("ranker", 6), "1h")
+    gate.set_replicas_by_hand("ranker", 7)
+    gate.wait(hours=1)
+    assert gate.run_change(gate.request_undo(inner)).state == "SUCCEEDED"
+    gate.wait(hours=3)
+    assert gate.count_replicas() == 2
+
+
+@pytest.mark.parametrize("is_partial", [False, True])
+def test_a_skipped_inner_change_owes_nothing_once_the_outer_one_is_back(gate, is_partial):
+    outer = gate.make_until(build_steps(SCALE_UP, build_scale("web", 30)), "4h")
+    inner = gate.make_until(build_scale("ranker", 2), "1h")
+    gate.wait(hours=3)
+    if is_partial:
+        gate.set_replicas_by_hand("web", 31)
+    gate.wait(hours=1)
+    assert not (gate.reload(inner).awaits_settling or gate.reload(inner).can_request_undo)
+    assert_undo_is_refused(gate, inner, outer)
+
+
+def test_a_settled_return_is_not_named_on_later_cards(gate):
+    gate.make_until(SCALE_UP)
+    gate.wait(hours=4)
+    make_lasting(gate, build_scale("ranker", 6))
+    assert not gate.load_proposal(gate.request_action(build_scale("ranker", 2))).cancels
+
+
+def test_the_refusal_during_a_pause_names_a_way_out_for_a_skipped_return(gate):
+    gate.make_until(build_steps(PAUSE, build_scale("mail", 5)), "4h")
+    inner = gate.make_until(build_scale("mail", 7), "1h")
+    gate.wait(hours=3)
+    assert "gitops-resume" in gate.request_undo(inner).note
+    make_lasting(gate, {**PAUSE, "action": "gitops-resume"})
