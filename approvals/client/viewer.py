@@ -26,11 +26,11 @@ from interlock.approvals.client.remaining_approvers import (
 from interlock.approvals.contract.model import (
     Risk,
 )
+from interlock.approvals.gate.cancelled_fields import read_cancellations
 from interlock.approvals.gate.decisions import SignedDecision
 from interlock.approvals.gate.endings import Ending
 from interlock.approvals.gate.holds import read_holding_messages
 from interlock.approvals.gate.proposal import parse_and_verify_proposal, parse_stored_request
-from interlock.approvals.gate.rules.cancelled_fields import read_cancellations
 from interlock.approvals.gate.rules.checks import collect_counted_approvers, describe_missing_approvals
 from interlock.approvals.gate.rules.effective_policy import ActionScope, EffectivePolicy, PolicyLoader
 from interlock.approvals.gate.states import State

@@ -14,9 +14,9 @@ from sqlalchemy import Text, cast, or_, select
 
 from interlock.approvals.clusters.actions.end_change import END_ACTION, KEEP_ACTION
 from interlock.approvals.contract.model import Target
+from interlock.approvals.gate.cancelled_fields import read_cancellations
 from interlock.approvals.gate.proposal import End, parse_stored_request
 from interlock.approvals.gate.returned_fields import is_within_path
-from interlock.approvals.gate.rules.cancelled_fields import read_cancellations
 from interlock.approvals.gate.states import has_ended_without_write
 from interlock.approvals.gate.store import ChangeRow, ChangeStore
 from interlock.approvals.record.card import parse_stored_card

@@ -6,9 +6,9 @@ from datetime import datetime
 
 from pydantic import JsonValue
 
+from interlock.approvals.gate.cancelled_fields import build_audit_entries
 from interlock.approvals.gate.endings import Ending
 from interlock.approvals.gate.proposal import Proposal
-from interlock.approvals.gate.rules.cancelled_fields import build_audit_entries
 from interlock.approvals.gate.rules.checks import ProposalInvalid
 from interlock.approvals.gate.rules.signed_return import list_reversal_numbers
 from interlock.approvals.gate.store import ChangeTransaction

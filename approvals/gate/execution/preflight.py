@@ -27,12 +27,12 @@ from interlock.approvals.contract.model import (
 )
 from interlock.approvals.contract.steps import StepsAction
 from interlock.approvals.contract.writers import Previewer
+from interlock.approvals.gate.cancelled_fields import read_cancellations
 from interlock.approvals.gate.connector import ClusterConnection, ClusterConnector
 from interlock.approvals.gate.decisions import Decision, SignedDecision, Signer
 from interlock.approvals.gate.execution.audit_lookup import has_claim_record, has_final_event_record
 from interlock.approvals.gate.execution.locks import UseCounts, read_free_locks
 from interlock.approvals.gate.proposal import Proposal, parse_and_verify_proposal, parse_stored_request
-from interlock.approvals.gate.rules.cancelled_fields import read_cancellations
 from interlock.approvals.gate.rules.cancelling import (
     allow_same_values,
     describe_unsigned_cancellation,

@@ -15,6 +15,7 @@ from pydantic import JsonValue
 
 from interlock.approvals.clusters.actions.end_change import END_ACTION
 from interlock.approvals.clusters.ownership import is_pause, is_paused
+from interlock.approvals.gate.cancelled_fields import read_cancellations
 from interlock.approvals.gate.connector import ClusterConnector
 from interlock.approvals.gate.decisions import Signer
 from interlock.approvals.gate.endings import Ending
@@ -27,7 +28,6 @@ from interlock.approvals.gate.review.returns import (
     describe_held_rollouts,
     survey_return,
 )
-from interlock.approvals.gate.rules.cancelled_fields import read_cancellations
 from interlock.approvals.gate.rules.checks import ProposalInvalid
 from interlock.approvals.gate.rules.end_order import find_nested_end
 from interlock.approvals.gate.rules.signed_return import (

@@ -7,9 +7,9 @@ from datetime import datetime
 
 from interlock.approvals.clusters.actions.end_change import EndArgs
 from interlock.approvals.contract.model import Assessment, Preview
+from interlock.approvals.gate.cancelled_fields import read_cancellations
 from interlock.approvals.gate.decisions import Signer
 from interlock.approvals.gate.proposal import End
-from interlock.approvals.gate.rules.cancelled_fields import read_cancellations
 from interlock.approvals.gate.rules.cancelling import add_cancellations, list_fields_cancelled_by_keep
 from interlock.approvals.gate.rules.checks import ProposalInvalid
 from interlock.approvals.gate.rules.end_order import (

@@ -10,8 +10,8 @@ from dataclasses import replace
 
 from pydantic import JsonValue, TypeAdapter
 
+from interlock.approvals.gate.cancelled_fields import Cancellations
 from interlock.approvals.gate.review.undo_fields import omit_undo_fields
-from interlock.approvals.gate.rules.cancelled_fields import Cancellations
 from interlock.approvals.gate.store import ChangeRow, parse_write_intent, serialize_write_intent
 from interlock.approvals.registry import find_action
 from interlock.approvals.sequences.arguments import SequenceArgs, parse_steps

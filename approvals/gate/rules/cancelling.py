@@ -22,11 +22,11 @@ from interlock.approvals.contract.action import Action
 from interlock.approvals.contract.context import ActionContext, ObservedState
 from interlock.approvals.contract.model import ActionArgs, Target
 from interlock.approvals.contract.writes import Patch, predict_object_after_write
+from interlock.approvals.gate.cancelled_fields import RESTART_PATH, read_cancellations
 from interlock.approvals.gate.decisions import Signer
 from interlock.approvals.gate.proposal import CancelledField, End, Proposal, list_lasting_fields
 from interlock.approvals.gate.returned_fields import ReturnedField
 from interlock.approvals.gate.reversal import Reversal
-from interlock.approvals.gate.rules.cancelled_fields import RESTART_PATH, read_cancellations
 from interlock.approvals.gate.rules.end_order import (
     AwaitedEnd,
     is_overlap,

@@ -13,9 +13,9 @@ from datetime import datetime
 from interlock.approvals.clusters.ownership import is_pause
 from interlock.approvals.contract.context import ActionContext
 from interlock.approvals.contract.model import Target
+from interlock.approvals.gate.cancelled_fields import read_cancellations
 from interlock.approvals.gate.proposal import End, Proposal
 from interlock.approvals.gate.returned_fields import is_within_path
-from interlock.approvals.gate.rules.cancelled_fields import read_cancellations
 from interlock.approvals.gate.store import ChangeRow, ChangeStore
 from interlock.approvals.record.missed_returns import list_rows_owing_returns
 from interlock.core.errors import BadInput, PolicyDenied

@@ -29,7 +29,7 @@ def reject_overtaken_undo(request: ChangeRequest, preview: Preview, change_store
     if end is None:
         return
     changed_fields = _list_changed_fields(end, origin.cluster, preview)
-    for write in iter_later_writes(change_store, origin):
+    for write in reversed([*iter_later_writes(change_store, origin)]):
         for field, later_field in product(changed_fields, write.fields):
             if is_within_field(field, later_field) or is_within_field(later_field, field):
                 target, path = field

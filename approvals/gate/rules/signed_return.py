@@ -13,10 +13,10 @@ from dataclasses import dataclass, replace
 from datetime import timedelta
 
 from interlock.approvals.clusters.actions.restore_fields import build_return_args
+from interlock.approvals.gate.cancelled_fields import read_cancellations
 from interlock.approvals.gate.decisions import Decision, Signer
 from interlock.approvals.gate.proposal import End, Proposal
 from interlock.approvals.gate.reversal import Reversal
-from interlock.approvals.gate.rules.cancelled_fields import read_cancellations
 from interlock.approvals.gate.rules.checks import ProposalInvalid, RetryLater
 from interlock.approvals.gate.rules.end_order import (
     list_live_pauses,

@@ -20,13 +20,14 @@ from hypothesis import strategies as st
 from hypothesis.stateful import RuleBasedStateMachine, rule
 from sqlalchemy import update
 
+from interlock.approvals.gate import cancelled_fields
 from interlock.approvals.gate.endings import Ending
 from interlock.approvals.gate.execution import preflight
 from interlock.approvals.gate.own_writes import StoredOwnWrites
 from interlock.approvals.gate.reversal import Reversal
 from interlock.approvals.gate.review import end_schedule, returns
 from interlock.approvals.gate.review.restored import restore_backup
-from interlock.approvals.gate.rules import cancelled_fields, cancelling, signed_return
+from interlock.approvals.gate.rules import cancelling, signed_return
 from interlock.core.clock import format_stored_time, parse_time
 from interlock.core.clusters.object_diff import diff_objects, normalize_object
 from interlock.core.errors import InterlockError

@@ -4,8 +4,8 @@ from dataclasses import replace
 
 import pytest
 
+from interlock.approvals.gate.cancelled_fields import Cancellations
 from interlock.approvals.gate.review.remaining_undo import build_undo_columns
-from interlock.approvals.gate.rules.cancelled_fields import Cancellations
 from tests.support.gate.ends import build_scale, build_steps, open_end_gate
 
 gate = pytest.fixture(open_end_gate)
