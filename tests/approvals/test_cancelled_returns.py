@@ -15,28 +15,22 @@ from interlock.core.policy.change_rules import STARTING_SWITCHES
 from tests.approvals.tasks.gate import build_edit_step, build_step
 from tests.support.gate.action_cases import CLUSTER_REQUESTS
 from tests.support.gate.board import Writes
-from tests.support.gate.ends import PAUSE, SYNC_POLICY, build_scale, build_steps, open_end_gate
+from tests.support.gate.ends import (
+    PAUSE,
+    SYNC_POLICY,
+    build_limits,
+    build_scale,
+    build_steps,
+    make_lasting,
+    open_end_gate,
+    read_limits,
+)
 from tests.support.gate.night import activate_signed_bundle
 from tests.support.gate.properties.shop import AUTOSCALERS, DEPLOYMENTS, build_edit
 
 gate = pytest.fixture(open_end_gate)
 SCALE_UP = build_scale("ranker", 4)
 SAME_EDIT = build_edit(DEPLOYMENTS, "ranker", replicas=4)
-
-
-def make_lasting(gate, request):
-    change = gate.run_change(gate.request_action(request))
-    assert change.state == "SUCCEEDED", change.note
-    return change
-
-
-def build_limits(**limits):
-    return build_step("hpa-limits", name="api", **limits)
-
-
-def read_limits(gate):
-    spec = gate.board.objects[AUTOSCALERS, "shop", "api"]["spec"]
-    return spec["minReplicas"], spec["maxReplicas"]
 
 
 @pytest.mark.parametrize(

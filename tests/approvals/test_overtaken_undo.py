@@ -4,11 +4,19 @@ from __future__ import annotations
 
 import pytest
 
-from tests.approvals.test_cancelled_returns import SCALE_UP, build_limits, make_lasting, read_limits
 from tests.support.gate.action_cases import CLUSTER_REQUESTS
-from tests.support.gate.ends import PAUSE, build_scale, build_steps, open_end_gate
+from tests.support.gate.ends import (
+    PAUSE,
+    build_limits,
+    build_scale,
+    build_steps,
+    make_lasting,
+    open_end_gate,
+    read_limits,
+)
 
 gate = pytest.fixture(open_end_gate)
+SCALE_UP = build_scale("ranker", 4)
 
 
 def assert_undo_is_refused(gate, temporary, later_change):

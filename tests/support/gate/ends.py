@@ -17,7 +17,7 @@ from interlock.core.store.tables import change as change_table
 from interlock.core.store.tables import outbox
 from tests.approvals.tasks.gate import build_step
 from tests.support.gate.machine_stores import on_sqlite
-from tests.support.gate.properties.shop import DEPLOYMENTS, Shop
+from tests.support.gate.properties.shop import AUTOSCALERS, DEPLOYMENTS, Shop
 from tests.support.gate.world import PEOPLE
 
 APPLICATIONS = "applications.argoproj.io"
@@ -31,6 +31,21 @@ def build_scale(name, replicas):
 
 def build_steps(*steps):
     return {"action": "steps", "args": {"steps": list(steps)}}
+
+
+def make_lasting(gate, request):
+    change = gate.run_change(gate.request_action(request))
+    assert change.state == "SUCCEEDED", change.note
+    return change
+
+
+def build_limits(**limits):
+    return build_step("hpa-limits", name="api", **limits)
+
+
+def read_limits(gate):
+    spec = gate.board.objects[AUTOSCALERS, "shop", "api"]["spec"]
+    return spec["minReplicas"], spec["maxReplicas"]
 
 
 class EndGate(Shop):
