@@ -95,6 +95,7 @@ from interlock.approvals.record.end_links import list_keepers
 from interlock.approvals.record.prediction import Prediction
 from interlock.approvals.record.undo_links import (
     find_undone_change,
+    is_undo_of,
     load_bound_undo_request,
     omit_copied_args,
 )
@@ -492,6 +493,11 @@ class ChangeClient(ChangeViewer):
             )
         row = self._change_store.read_row(change.id)
         request = parse_stored_request(row.request)
+        if request.undoes and not is_undo_of(self._change_store, request, request.undoes):
+            raise BadInput(
+                f"{change.id} is no longer what undoes that change",
+                hint="request the undo anew, from the change itself",
+            )
 
         def quote_reason(reason: str) -> str:
             cause = "whose preview is outdated" if change.state == "STALE" else "that a halt cancelled"

@@ -1,6 +1,6 @@
 """Finds what Interlock has written to the objects of a temporary change since that change was made.
 
-A write counts until it is taken back, so a later temporary change and its return cancel out.
+A write counts until it is taken back, so a later change and its return or undo cancel out.
 The result can refuse an undo, and can close a skipped return. It authorizes nothing.
 """
 
@@ -21,6 +21,7 @@ from interlock.approvals.gate.states import has_ended_without_write
 from interlock.approvals.gate.store import ChangeRow, ChangeStore
 from interlock.approvals.record.card import parse_stored_card
 from interlock.approvals.record.end_links import find_row, list_keepers
+from interlock.approvals.record.undo_links import list_undo_chain
 from interlock.approvals.record.written_paths import list_written_back_paths, omit_differences
 from interlock.approvals.registry import find_action
 from interlock.approvals.sequences.request_steps import list_request_steps
@@ -48,7 +49,10 @@ def iter_later_writes(change_store: ChangeStore, origin: ChangeRow) -> Iterator[
     """`origin` is the change that wrote the temporary values, and no keep of it."""
     later_rows = _list_later_rows(change_store, origin)
     later_ids = {row.id for row in later_rows}
+    undone_ids = _list_undone_ids(change_store, later_rows)
     for row in later_rows:
+        if row.id in undone_ids:
+            continue
         with suppress(*_UNREADABLE_ROW_ERRORS):
             yield _read_later_write(change_store, row, later_ids)
     yield from _iter_earlier_returns(change_store, origin, later_ids)
@@ -89,6 +93,20 @@ def collect_card_fields(row: ChangeRow, uncovering_origins: Collection[str] = ()
 
 def is_within_field(field: CardField, outer_field: CardField) -> bool:
     return field[0] == outer_field[0] and is_within_path(field[1], outer_field[1])
+
+
+def _list_undone_ids(change_store: ChangeStore, rows: Collection[ChangeRow]) -> set[str]:
+    """Return the lasting changes that were taken back, with their undos. `rows` are in the order of their runs."""
+    undone_ids: set[str] = set()
+    for row in rows:
+        if row.ending or row.id in undone_ids:
+            continue
+        undo_ids = list_undo_chain(change_store, row)
+        if len(undo_ids) % 2:
+            undone_ids |= {row.id, *undo_ids}
+        else:
+            undone_ids |= set(undo_ids)
+    return undone_ids
 
 
 def _read_later_write(change_store: ChangeStore, row: ChangeRow, later_ids: Collection[str]) -> LaterWrite:

@@ -2,8 +2,12 @@
 
 from __future__ import annotations
 
+from contextlib import suppress
+
 import pytest
 
+from interlock.core.errors import BadInput
+from tests.approvals.tasks.gate import build_step
 from tests.support.gate.action_cases import CLUSTER_REQUESTS
 from tests.support.gate.ends import (
     PAUSE,
@@ -51,6 +55,18 @@ def test_the_refusal_names_the_later_change_and_the_same_value_can_be_requested(
     make_lasting(gate, build_scale("ranker", 2))
 
 
+def test_an_undo_overwrites_no_field_that_its_change_only_repeated(gate):
+    temporary = gate.make_until(build_limits(min_replicas=read_limits(gate)[0], max_replicas=70))
+    assert_undo_is_refused(gate, temporary, make_lasting(gate, build_limits(min_replicas=5)))
+
+
+def test_a_lasting_change_that_was_undone_does_not_hinder_the_undo(gate):
+    temporary = gate.make_until(SCALE_UP)
+    gate.run_change(gate.request_undo(make_lasting(gate, build_scale("ranker", 6))))
+    gate.run_change(gate.request_undo(temporary))
+    assert gate.count_replicas() == 2
+
+
 def test_a_change_that_ran_just_before_does_not_hinder_the_undo(gate):
     make_lasting(gate, build_scale("ranker", 3))
     assert gate.run_change(gate.request_undo(gate.make_until(SCALE_UP))).state == "SUCCEEDED"
@@ -78,6 +94,8 @@ def test_an_undo_that_a_drain_overtook_is_stale(gate, is_skipped):
     gate.wait(seconds=1)
     undo = gate.run_change(undo)
     assert (undo.state, drained.id in undo.note) == ("STALE", True)
+    with suppress(BadInput):
+        assert gate.change_client.request_again(gate.who("ana"), undo.id).state == "DENIED"
     make_lasting(gate, build_scale("ranker", 2))
     assert not gate.reload(temporary).awaits_settling
 
@@ -117,3 +135,12 @@ def test_the_refusal_during_a_pause_names_a_way_out_for_a_skipped_return(gate):
     gate.wait(hours=3)
     assert "gitops-resume" in gate.request_undo(inner).note
     make_lasting(gate, {**PAUSE, "action": "gitops-resume"})
+
+
+def test_a_later_restart_does_not_hinder_an_undo_that_restarts(gate):
+    restart = build_step("rollout-restart", kind="Deployment", name="ranker")
+    temporary = gate.make_until(build_steps(SCALE_UP, restart))
+    gate.wait(minutes=20)
+    make_lasting(gate, restart)
+    gate.wait(minutes=20)
+    assert gate.request_undo(temporary).state == "PROPOSED"

@@ -10,11 +10,12 @@ from __future__ import annotations
 from itertools import product
 
 from interlock.approvals.contract.model import Preview
+from interlock.approvals.gate.permits import RESTARTED_AT_ANNOTATION
 from interlock.approvals.gate.proposal import ChangeRequest, End
 from interlock.approvals.gate.store import ChangeStore
 from interlock.approvals.record.end_links import find_origin, find_row
 from interlock.approvals.record.later_writes import CardField, is_within_field, iter_later_writes
-from interlock.core.clusters.object_diff import escape_invisible_chars
+from interlock.core.clusters.object_diff import diff_objects, escape_invisible_chars
 from interlock.core.clusters.objects import KubeObject, build_ref
 from interlock.core.errors import BadInput
 
@@ -43,13 +44,15 @@ def reject_overtaken_undo(request: ChangeRequest, preview: Preview, change_store
 
 
 def _list_changed_fields(end: End, cluster: str, preview: Preview) -> list[CardField]:
+    """An undo can change more than the return would, as when it removes a list that has grown since."""
     changed_fields = []
     for reversal, (before, after) in product(end.reversals, preview.versions):
         subject = build_ref(KubeObject(before or after))
-        if (subject.namespace, subject.name) == (reversal.write.namespace, reversal.write.name):
-            changed_fields += [
-                (reversal.build_target(cluster), escape_invisible_chars(field.dotted_path))
-                for field in reversal.fields
-                if field.differs_between(before, after)
-            ]
+        if (subject.namespace, subject.name) != (reversal.write.namespace, reversal.write.name):
+            continue
+        paths = [field.dotted_path for field in reversal.fields if field.differs_between(before, after)]
+        for change in diff_objects(before, after).changes:
+            if change.path[-1] != RESTARTED_AT_ANNOTATION:  # A new restart takes no earlier one back.
+                paths.append(change.dotted_path)
+        changed_fields += [(reversal.build_target(cluster), escape_invisible_chars(path)) for path in paths]
     return changed_fields
