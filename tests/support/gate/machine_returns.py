@@ -448,7 +448,13 @@ class ReturnMachine(RuleBasedStateMachine):
         return self.find_waiting_case()
 
     def find_waiting_case(self):
-        return next((case for case in self.cases.values() if self.gate.reload(case).awaits_end), None)
+        for case in self.cases.values():
+            ending = self.gate.change_store.read_row(
+                case.id
+            ).ending  # The whole change costs far more to read.
+            if ending and ending.state == "pending" and self.gate.reload(case).awaits_end:
+                return case
+        return None
 
     def write_policy(self):
         changes = {
