@@ -449,9 +449,8 @@ class ReturnMachine(RuleBasedStateMachine):
 
     def find_waiting_case(self):
         for case in self.cases.values():
-            ending = self.gate.change_store.read_row(
-                case.id
-            ).ending  # The whole change costs far more to read.
+            # The whole change costs far more to read than its row.
+            ending = self.gate.change_store.read_row(case.id).ending
             if ending and ending.state == "pending" and self.gate.reload(case).awaits_end:
                 return case
         return None
@@ -530,10 +529,28 @@ class ReturnMachine(RuleBasedStateMachine):
         ]
         return [write for write in self.writes if write in awaited_writes]
 
+    def find_skipped_write_on_top(self, key, path):
+        """Return the newest write of this field that is still in place, if its return was skipped."""
+        open_writes = [
+            write
+            for write in self.writes
+            if (write.key, write.path) == (key, path) and not (write.is_returned or write.is_outlasted)
+        ]
+        for case in self.cases.values():
+            if open_writes and open_writes[-1] in case.writes and not case.is_kept:
+                ending = self.gate.change_store.read_row(case.id).ending
+                return open_writes[-1] if ending and ending.state == "skipped" else None
+        return None
+
     def check_lasting_field(self, proposal, key, path, changed_fields):
         awaited_writes = self.list_awaited_writes(key, path)
         new_values = [after for changed_path, _, after in changed_fields if changed_path == path]
         needs_keep = any(implied.action == "keep-change" for implied in proposal.implied_actions)
+        skipped_write = self.find_skipped_write_on_top(key, path)
+        if skipped_write and new_values == [skipped_write.earlier] and not needs_keep:
+            awaited_writes.append(
+                skipped_write
+            )  # It is written back late, and the returns beneath it stay owed.
         is_written_back = bool(awaited_writes) and new_values == [awaited_writes[-1].earlier]
         # A row that somebody made due again may raise what a change needs.
         is_rewound = any(case.is_rewound for case in self.cases.values())
