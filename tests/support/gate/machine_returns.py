@@ -124,6 +124,7 @@ class ReturnMachine(RuleBasedStateMachine):
         self.set_fields: dict[str, list[tuple]] = {}
         """The objects and paths that each lasting change sets."""
         self.backup = None
+        self.backup_obstacles: set[str] = set()
         self.obstacles: set[str] = set()
         self.violations: list[str] = []
         self.twist = None
@@ -289,6 +290,7 @@ class ReturnMachine(RuleBasedStateMachine):
                     self.gate.run_pass(self.gate.another(stop=ImpatientStop()))
                 self.twist = None
         self.backup = self.gate.folder / f"{self.tally['steps']}.backup"
+        self.backup_obstacles = set(self.obstacles)
         write_database_backup(self.gate.store, self.backup)
 
     def restore(self, number):
@@ -304,6 +306,8 @@ class ReturnMachine(RuleBasedStateMachine):
         self.backup = None
         self.gate.use_store(store)
         self.gate.executor = self.gate.another(stop=ImpatientStop())
+        self.obstacles = self.backup_obstacles  # A halt and the policy are in the database too.
+        self.write_policy()
         store.hook = self.pass_point
         stored_ids = {row.id for row in self.gate.change_store.list_changes_in_states(())}
         self.cases = {id: case for id, case in self.cases.items() if id in stored_ids}
