@@ -56,7 +56,7 @@ def test_a_fix_that_ends_the_symptom_is_reported_with_its_chart(shop):
 @pytest.mark.parametrize(
     ("before", "after", "verdict"),
     [
-        ([900], [None] * 4, "has no data"),
+        ([900], [None] * 4, "could read no value"),
         ([900], [700, 400, 200, 100], "better than before"),
         ([900, 1, 1], [1] * 3, "before this change was made"),
         ([900], [0, 0, 0, 900], "came back"),
