@@ -89,7 +89,9 @@ def test_a_joined_fix_is_in_the_postmortem_and_a_colleague_sees_the_same_inciden
     assert bullets == [line[2:].replace("\\", "") for line in markdown.splitlines() if line.startswith("- ")]
     story, _, links = markdown.partition("## Links")
     assert change_url.rpartition("/")[2] in links and "Approved by demo:approver." in story
-    assert "Changed before it ended: roll acquirer back to revision 1" in story and "stayed gone" in story
+    changes = "roll acquirer back to revision 1; the rollout of Deployment acquirer at 13:20:53"
+    assert f"Changed before it ended: {changes}.\n" in story
+    assert "stayed gone" in story
     assert not re.search("Cancelled|SUCCEEDED|rollout-undo|chg-|not confirm the|[Ff]ixed by", story)
     assert not re.search("cv_|ev_", links)
     timeline = markdown.partition("## Timeline (UTC)\n\n")[2].partition("\n\n")[0].splitlines()
