@@ -260,7 +260,7 @@ def open_approval_services(
         lambda cluster: Credentials(
             connector.build_write_endpoint(cluster),
             connector.build_alertmanager_endpoint(),
-            edits=approvals_settings.edits,
+            edits=approvals_settings.edits.select_cluster(cluster),
         ),
         redactor,
         verify_within=timedelta(seconds=approvals_settings.verify_seconds),

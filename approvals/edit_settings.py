@@ -1,10 +1,13 @@
-"""The `approvals.edits` section: which objects and fields a team lets Interlock edit. It is empty by default."""
+"""The `approvals.edits` section: which namespaces a team has opened, and what Interlock may edit in the others.
+
+It is empty by default.
+"""
 
 from __future__ import annotations
 
 from typing import Annotated, Literal, Self
 
-from pydantic import Field, StringConstraints, model_validator
+from pydantic import Field, PrivateAttr, StringConstraints, model_validator
 
 from interlock.core.strict_model import StrictModel
 
@@ -13,16 +16,27 @@ ResourceName = Annotated[str, StringConstraints(pattern=r"^[a-z][a-z0-9]*(\.[a-z
 FieldPrefix = Annotated[str, StringConstraints(pattern=r"^[A-Za-z]+(\.[A-Za-z0-9_-]+)*$")]
 NamespaceName = Annotated[str, StringConstraints(pattern=r"^[a-z0-9-]+$")]
 QualifiedName = Annotated[str, StringConstraints(pattern=r"^[a-z0-9-]+/([a-z0-9.-]+|\*)$")]
+OpenPlace = Annotated[str, StringConstraints(pattern=r"^.+/([a-z0-9-]+|\*)$")]
 
-FORBIDDEN_KINDS = (
-    *("secrets", "serviceaccounts", "controllerrevisions.apps", "nodes", "namespaces", "persistentvolumes"),
+EVERY_NAMESPACE = "*"
+NAMESPACES = "namespaces"
+CLOSED_KINDS = (
+    "secrets",
     # A GitOps controller applies whatever these point to, with its own rights.
     *("applications.argoproj.io", "applicationsets.argoproj.io", "appprojects.argoproj.io"),
 )
-FORBIDDEN_GROUPS = (
-    *("authorization.k8s.io", "authorization.openshift.io", "admissionregistration.k8s.io"),
-    *("apiextensions.k8s.io", "apiregistration.k8s.io", "certificates.k8s.io", "fluxcd.io", "interlock.io"),
+CLOSED_GROUPS = ("fluxcd.io", "interlock.io")
+"""These kinds and groups stay closed in an open namespace too."""
+FORBIDDEN_KINDS = (
+    *CLOSED_KINDS,
+    *("serviceaccounts", "controllerrevisions.apps", "nodes", NAMESPACES, "persistentvolumes"),
 )
+FORBIDDEN_GROUPS = (
+    *CLOSED_GROUPS,
+    *("authorization.k8s.io", "authorization.openshift.io", "admissionregistration.k8s.io"),
+    *("apiextensions.k8s.io", "apiregistration.k8s.io", "certificates.k8s.io"),
+)
+"""The setting `kinds` can list none of these kinds and groups."""
 LIMITED_VERBS: dict[str, tuple[EditVerb, ...]] = {
     "pods": ("delete",),
     "replicasets.apps": ("delete",),
@@ -64,9 +78,16 @@ class KindGrant(StrictModel):
 class EditSettings(StrictModel):
     """What the actions `patch-object`, `create-object` and `delete-object` may change.
 
-    They can change only the kinds that `kinds` lists.
+    Outside the namespaces that `open` names, they can change only the kinds that `kinds` lists.
     """
 
+    _cluster: str = PrivateAttr("")
+
+    open: list[OpenPlace] = Field(
+        default_factory=list,
+        description="The namespaces in which any change can be requested, as `CLUSTER/NAMESPACE`. `CLUSTER/*` "
+        "opens all that are not protected, and allows creating and deleting namespaces.",
+    )
     ownership_by_field: bool = Field(
         default=False,
         description="Allow a change to an object that Argo CD or Flux manages, if their next sync would not "
@@ -124,10 +145,50 @@ class EditSettings(StrictModel):
                     raise ValueError(f"{verb} of {kind} can never be granted: remove it from `kinds`")
         return self
 
+    @model_validator(mode="after")
+    def _reject_open_protected_namespace(self) -> Self:
+        for place in self.open:
+            if place.rpartition("/")[2] in self.protected_namespaces:
+                raise ValueError(f"`protected_namespaces` keeps {place} closed: remove it from `open`")
+        return self
+
+    def select_cluster(self, cluster: str) -> Self:
+        """Return the settings as they apply to one cluster. Until one is selected, nothing is open."""
+        settings = self.model_copy()
+        settings._cluster = cluster
+        return settings
+
+    @property
+    def open_namespaces(self) -> list[str]:
+        """The selected cluster's entries of `open`, each a namespace or `*`."""
+        places = (place.rpartition("/") for place in self.open)
+        return [namespace for cluster, _, namespace in places if cluster == self._cluster]
+
+    @property
+    def is_cluster_open(self) -> bool:
+        return EVERY_NAMESPACE in self.open_namespaces
+
+    def is_open(self, namespace: str) -> bool:
+        """Return whether the team has opened this namespace of the selected cluster."""
+        if not namespace or namespace in self.protected_namespaces:
+            return False
+        return self.is_cluster_open or namespace in self.open_namespaces
+
+    def opens_write(self, verb: str, kind: str, *, namespace: str, name: str) -> bool:
+        """Return whether `open` covers a write. `namespace` is empty for a cluster-wide object."""
+        if kind == NAMESPACES:
+            return self.is_cluster_open and verb in ("create", "delete") and self.is_open(name)
+        return self.is_open(namespace) and not is_closed_kind(kind)
+
     def find_grant(self, verb: str, kind: str) -> KindGrant | None:
         """Return the kind's grant if it includes the verb."""
         grant = self.kinds.get(kind)
         return grant if grant and verb in grant.verbs else None
+
+
+def is_closed_kind(kind: str) -> bool:
+    """Return whether no object of this kind is edited, even in an open namespace."""
+    return kind in CLOSED_KINDS or any(kind.endswith(f".{group}") for group in CLOSED_GROUPS)
 
 
 def can_grant_verb(verb: str, kind: str) -> bool:

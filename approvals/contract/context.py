@@ -94,7 +94,8 @@ class ActionContext:
 
     def with_grants(self, settings: ApprovalsSettings) -> ActionContext:
         """Return the context with the edits, tasks and steps that the settings enable."""
-        return replace(self, edits=settings.edits, tasks=settings.task_catalogue, allows_steps=settings.steps)
+        edits = settings.edits.select_cluster(self.cluster_reader.name if self.cluster_reader else "")
+        return replace(self, edits=edits, tasks=settings.task_catalogue, allows_steps=settings.steps)
 
     @property
     def forges(self) -> Forges:

@@ -176,7 +176,7 @@ class ConfiguredConnector:
                 )
                 self._clients[cluster] = (
                     reader,
-                    ClusterPreviewer(preview_endpoint, edits=self.settings.edits),
+                    ClusterPreviewer(preview_endpoint, edits=self.settings.edits.select_cluster(cluster)),
                     HttpTransport(read_endpoint, seconds=timeout_seconds),
                 )
             return self._clients[cluster]

@@ -39,10 +39,10 @@ starting_set:
       verbs: [patch, create, delete]
     statefulsets.apps:
       verbs: [patch]
-forbidden_kinds: [secrets, serviceaccounts, controllerrevisions.apps, nodes, namespaces, persistentvolumes, applications.argoproj.io, applicationsets.argoproj.io,
-  appprojects.argoproj.io]
-forbidden_groups: [authorization.k8s.io, authorization.openshift.io, admissionregistration.k8s.io, apiextensions.k8s.io, apiregistration.k8s.io,
-  certificates.k8s.io, fluxcd.io, interlock.io]
+forbidden_kinds: [secrets, applications.argoproj.io, applicationsets.argoproj.io, appprojects.argoproj.io, serviceaccounts, controllerrevisions.apps,
+  nodes, namespaces, persistentvolumes]
+forbidden_groups: [fluxcd.io, interlock.io, authorization.k8s.io, authorization.openshift.io, admissionregistration.k8s.io, apiextensions.k8s.io,
+  apiregistration.k8s.io, certificates.k8s.io]
 limited_verbs:
   pods: [delete]
   replicasets.apps: [delete]
