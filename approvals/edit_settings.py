@@ -17,6 +17,8 @@ FieldPrefix = Annotated[str, StringConstraints(pattern=r"^[A-Za-z]+(\.[A-Za-z0-9
 NamespaceName = Annotated[str, StringConstraints(pattern=r"^[a-z0-9-]+$")]
 QualifiedName = Annotated[str, StringConstraints(pattern=r"^[a-z0-9-]+/([a-z0-9.-]+|\*)$")]
 OpenPlace = Annotated[str, StringConstraints(pattern=r"^.+/([a-z0-9-]+|\*)$")]
+ArgumentList = Annotated[list[str], Field(min_length=1)]
+ImageName = Annotated[str, StringConstraints(pattern=r"^\S+$")]
 
 EVERY_NAMESPACE = "*"
 NAMESPACES = "namespaces"
@@ -87,6 +89,15 @@ class EditSettings(StrictModel):
         default_factory=list,
         description="The namespaces in which any change can be requested, as `CLUSTER/NAMESPACE`. `CLUSTER/*` "
         "opens all that are not protected, and allows creating and deleting namespaces.",
+    )
+    low_risk_commands: list[ArgumentList] = Field(
+        default_factory=list,
+        description="The exact argument lists, such as `[df, -h]`, that `exec` rates as low risk. Any other "
+        "command is high risk.",
+    )
+    debug_images: list[ImageName] = Field(
+        default_factory=list,
+        description="The exact images from which `exec` may add an ephemeral container to a pod.",
     )
     ownership_by_field: bool = Field(
         default=False,
@@ -215,3 +226,5 @@ STARTING_KINDS: dict[str, KindGrant] = {
     "statefulsets.apps": KindGrant(),
 }
 """The kinds that `interlock init --edits` and the chart offer."""
+STARTING_COMMANDS = (("df", "-h"), ("df", "-i"), ("free", "-m"), ("uptime",), ("nvidia-smi",))
+"""The low-risk commands that `interlock init` offers. None prints a file, a variable or a process's arguments."""
