@@ -4,7 +4,7 @@ import pytest
 import yaml
 
 from interlock.tools.iac.rendering.basis.text_results import reuse_result, share_text_results
-from interlock.tools.iac.rendering.basis.yaml_dialects import iter_yaml_documents
+from interlock.tools.iac.rendering.basis.yaml_documents import iter_yaml_documents
 from interlock.tools.iac.rendering.kubernetes.fetched_charts import blank_definition_templates
 from interlock.tools.sources.upstream.packages import ChartRequest
 from tests.support.memory_upstream import MemoryUpstream, compare_replacement

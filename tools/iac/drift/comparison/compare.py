@@ -17,10 +17,10 @@ from typing import Literal
 
 from pydantic import JsonValue
 
+from interlock.core.formats.yaml_dialects import FieldPath
 from interlock.core.text.wording import split_into_word_set
 from interlock.tools.iac.drift.comparison.equality import is_same_field_value
 from interlock.tools.iac.drift.comparison.unset_fields import is_equivalent_to_unset
-from interlock.tools.iac.rendering.basis.yaml_dialects import FieldPath
 
 DriftType = Literal["changed", "not in the cluster", "not in the code"]
 Json = Mapping[str, JsonValue]

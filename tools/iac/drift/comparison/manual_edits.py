@@ -16,13 +16,13 @@ from pydantic import JsonValue
 from interlock.core.clusters.objects import KubeObject
 from interlock.core.clusters.revisions import RESTARTED_AT_ANNOTATION
 from interlock.core.formats.json_view import JsonView
+from interlock.core.formats.yaml_dialects import FieldPath
 from interlock.tools.iac.drift.comparison.compare import (
     IGNORED_METADATA_FIELDS,
     IGNORED_TOP_LEVEL_FIELDS,
     SERVER_ASSIGNED_FIELDS,
     FieldDrift,
 )
-from interlock.tools.iac.rendering.basis.yaml_dialects import FieldPath
 
 MANUAL_FIELD_MANAGERS = frozenset(
     {"kubectl-edit", "kubectl-patch", "kubectl-set", "kubectl-scale", "kubectl-label", "kubectl-annotate"}

@@ -12,11 +12,11 @@ from dataclasses import replace
 from pydantic import JsonValue
 
 from interlock.core.errors import BadInput
+from interlock.core.formats.yaml_dialects import FieldPath
 from interlock.tools.iac.rendering.ansible.inventory import Inventory
 from interlock.tools.iac.rendering.basis.layers import Layer, build_layer, parse_first_document
 from interlock.tools.iac.rendering.basis.manifests import Manifest
 from interlock.tools.iac.rendering.basis.unknowns import build_placeholder
-from interlock.tools.iac.rendering.basis.yaml_dialects import FieldPath
 
 YAML_SUFFIXES = (".yml", ".yaml", ".json")
 _SECTION_PATTERN = re.compile(r"\[([^:\]\s]+)(?::(vars|children|hosts))?\]\s*(?:#.*)?")

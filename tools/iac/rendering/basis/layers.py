@@ -15,9 +15,9 @@ from interlock.core.formats.file_tree import Files
 from interlock.core.formats.json_view import format_list_steps
 from interlock.core.formats.placeholders import is_known
 from interlock.core.formats.text_file import decode_text
+from interlock.core.formats.yaml_dialects import Dialect, FieldPath
 from interlock.tools.iac.rendering.basis.manifests import Manifest, parse_yaml_documents
 from interlock.tools.iac.rendering.basis.model import Assignment, Setting
-from interlock.tools.iac.rendering.basis.yaml_dialects import Dialect, FieldPath
 
 
 @dataclass(frozen=True)

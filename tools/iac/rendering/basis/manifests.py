@@ -13,8 +13,9 @@ from pydantic import JsonValue
 
 from interlock.core.formats.documents import describe_yaml_error
 from interlock.core.formats.json_view import JsonView
+from interlock.core.formats.yaml_dialects import Dialect, FieldPath
 from interlock.tools.iac.rendering.basis.definition_schemas import SCHEMA_KEY, shorten_parsed_schemas
-from interlock.tools.iac.rendering.basis.yaml_dialects import Dialect, FieldPath, iter_yaml_documents
+from interlock.tools.iac.rendering.basis.yaml_documents import iter_yaml_documents
 
 DEFINITION_KIND = "CustomResourceDefinition"
 _MAX_FIELDS = 400_000

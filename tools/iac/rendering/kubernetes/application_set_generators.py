@@ -31,7 +31,7 @@ from interlock.tools.iac.rendering.basis.layers import decode_file
 from interlock.tools.iac.rendering.basis.model import Unsupported
 from interlock.tools.iac.rendering.basis.setup import is_other_version
 from interlock.tools.iac.rendering.basis.unknowns import build_placeholder
-from interlock.tools.iac.rendering.basis.yaml_dialects import iter_yaml_documents
+from interlock.tools.iac.rendering.basis.yaml_documents import iter_yaml_documents
 from interlock.tools.iac.rendering.kubernetes.application_set_templates import (
     Parameters,
     TemplateEngine,

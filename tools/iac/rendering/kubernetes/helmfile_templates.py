@@ -22,6 +22,7 @@ from pydantic import JsonValue
 from interlock.core.errors import BadInput
 from interlock.core.formats.file_tree import Files, skim_file
 from interlock.core.formats.json_view import JsonView
+from interlock.core.formats.yaml_dialects import Dialect
 from interlock.tools.iac.rendering.basis.layers import parse_first_document
 from interlock.tools.iac.rendering.basis.model import Unsupported
 from interlock.tools.iac.rendering.basis.programs import find_program, run_on_files
@@ -31,7 +32,6 @@ from interlock.tools.iac.rendering.basis.unknowns import (
     merge_runs,
     vary_placeholders,
 )
-from interlock.tools.iac.rendering.basis.yaml_dialects import Dialect
 
 _ACTION_PATTERN = re.compile(r"\{\{.{0,2000}?\}\}", re.DOTALL)
 _OUTSIDE_FUNCTION_PATTERN = re.compile(

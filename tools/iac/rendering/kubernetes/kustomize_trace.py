@@ -16,6 +16,7 @@ from pydantic import JsonValue
 from interlock.core.errors import BadInput
 from interlock.core.formats.file_tree import Files, join_repository_path
 from interlock.core.formats.json_view import JsonView
+from interlock.core.formats.yaml_dialects import FieldPath
 from interlock.core.text.linear_regex import compile_user_pattern
 from interlock.tools.iac.rendering.basis.layers import (
     decode_file,
@@ -26,7 +27,6 @@ from interlock.tools.iac.rendering.basis.layers import (
 )
 from interlock.tools.iac.rendering.basis.manifests import Manifest
 from interlock.tools.iac.rendering.basis.model import Assignment
-from interlock.tools.iac.rendering.basis.yaml_dialects import FieldPath
 from interlock.tools.iac.rendering.kubernetes.kustomizations import find_kustomization_file
 
 _Locate = Callable[[FieldPath], tuple[str, int]]

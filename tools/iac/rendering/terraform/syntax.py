@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING
 
 from pydantic import JsonValue
 
+from interlock.core.formats.yaml_dialects import FieldPath
 from interlock.core.hcl.expressions import (
     convert_to_json,
     evaluate_literal,
@@ -18,7 +19,6 @@ from interlock.core.hcl.expressions import (
 )
 from interlock.core.hcl.parser import iter_descendants, read_node_text
 from interlock.tools.iac.rendering.basis.unknowns import COMPUTED
-from interlock.tools.iac.rendering.basis.yaml_dialects import FieldPath
 
 if TYPE_CHECKING:
     from tree_sitter import Node

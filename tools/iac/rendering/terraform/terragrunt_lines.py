@@ -8,6 +8,7 @@ from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING
 
 from interlock.core.errors import BadInput
+from interlock.core.formats.yaml_dialects import FieldPath
 from interlock.core.hcl.expressions import (
     Unknown,
     Value,
@@ -19,7 +20,6 @@ from interlock.core.hcl.expressions import (
 from interlock.core.hcl.parser import read_node_text
 from interlock.core.hcl.terragrunt_scope import ConfigScope
 from interlock.tools.iac.rendering.basis.layers import decode_file, parse_first_document
-from interlock.tools.iac.rendering.basis.yaml_dialects import FieldPath
 from interlock.tools.iac.rendering.terraform.syntax import map_nested_expressions
 from interlock.tools.iac.rendering.terraform.terragrunt_scope import resolve_file_argument
 from interlock.tools.iac.rendering.terraform.variables import parse_variable_block

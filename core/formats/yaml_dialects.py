@@ -6,31 +6,24 @@ Guarantee: a document is plain data of bounded size.
 
 from __future__ import annotations
 
-import marshal
 import math
 import re
 from collections.abc import Iterator
 from datetime import datetime
-from itertools import islice
 from typing import Literal
 
 import yaml
 from pydantic import JsonValue
 
 from interlock.core.formats.plain_yaml import PlainLoader
-from interlock.tools.iac.rendering.basis.text_results import reuse_result
 
 Dialect = Literal["kubernetes", "helmfile", "ansible", "text"]
 """`kubernetes` is go-yaml 2, as in Helm, kubectl, Argo CD and Flux. `helmfile` is go-yaml 3, as in Kustomize's
 resources too. `ansible` is PyYAML. With `text`, every scalar stays as it was typed."""
 FieldPath = tuple[str | int, ...]
 """The path to a field, as map keys and list indexes."""
-_Document = tuple[JsonValue, dict[FieldPath, int], int]
+YamlDocument = tuple[JsonValue, dict[FieldPath, int], int]
 MAX_YAML_NODES = 200_000
-_MAX_PART_CHARS = 1_000_000
-_DOCUMENT_START = "\n---\n"
-_OTHER_LINE_BREAKS = "\r\x85\u2028\u2029"
-_POSSIBLE_ANCHOR_PATTERN = re.compile(r"&(?<![^\s\[{,:?\ufeff]&)[\w-]")
 _TOO_LARGE_MESSAGE = f"more than {MAX_YAML_NODES} fields in one document"
 _UNQUOTED_TAG = "unquoted"
 _MERGE_TAG = "tag:yaml.org,2002:merge"
@@ -74,47 +67,8 @@ class _GoLoader(_CountingLoader):
         return _DEFAULT_TAGS[kind]
 
 
-def iter_yaml_documents(text: str, dialect: Dialect) -> Iterator[_Document]:
+def iter_stream_documents(text: str, dialect: Dialect) -> Iterator[YamlDocument]:
     """Yield each document with the lines of its fields and its last line. Raises yaml.YAMLError."""
-    document_count = 0
-    try:
-        for document in _iter_part_documents(text, dialect):
-            document_count += 1
-            yield document
-    except yaml.YAMLError:  # the whole text gives the line of an error, and the scope of a directive
-        yield from islice(_iter_stream_documents(text, dialect), document_count, None)
-
-
-def _iter_part_documents(text: str, dialect: Dialect) -> Iterator[_Document]:
-    """Parse the documents one by one, because most of them recur in other environments."""
-    line_offset = 0
-    for part in _split_documents(text):
-        if len(part) > _MAX_PART_CHARS:
-            raise yaml.YAMLError("its documents must not all be held at once")
-        documents: list[_Document] = marshal.loads(_parse_part(part, dialect))  # noqa: S302 - our own bytes
-        for document, part_lines, end_line in documents:
-            field_lines = {path: line + line_offset for path, line in part_lines.items()}
-            yield document, field_lines, end_line + line_offset
-        line_offset += part.count("\n")
-
-
-def _split_documents(text: str) -> Iterator[str]:
-    """A text with anchors stays whole, because the limit on their expansion is one for all its documents."""
-    start = 0
-    if not any(map(text.__contains__, _OTHER_LINE_BREAKS)) and not _POSSIBLE_ANCHOR_PATTERN.search(text):
-        while end := text.find(_DOCUMENT_START, start) + 1:
-            yield text[start:end]
-            start = end
-    yield text[start:]
-
-
-@reuse_result
-def _parse_part(text: str, dialect: Dialect) -> bytes:
-    """Return the documents as bytes, from which each caller gets its own copy."""
-    return marshal.dumps(list(_iter_stream_documents(text, dialect)))
-
-
-def _iter_stream_documents(text: str, dialect: Dialect) -> Iterator[_Document]:
     loader_class = _CountingLoader if dialect == "ansible" else _GoLoader
     loader = loader_class(_number_repeated_anchors(text))
     try:
