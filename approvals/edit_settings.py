@@ -5,7 +5,7 @@ It is empty by default.
 
 from __future__ import annotations
 
-from typing import Annotated, Literal, Self
+from typing import Annotated, Literal, Self, override
 
 from pydantic import Field, PrivateAttr, StringConstraints, model_validator
 
@@ -75,6 +75,19 @@ class KindGrant(StrictModel):
             return False
         dotted_path = ".".join(path) + "."
         return not self.fields or any(dotted_path.startswith(f"{prefix}.") for prefix in self.fields)
+
+
+class OpenGrant(KindGrant):
+    """What may be done in an open namespace: everything but renaming an object, or writing what the server keeps."""
+
+    @override
+    def covers_field(self, path: tuple[str, ...]) -> bool:
+        if path[0] == "metadata" and path[1:2] in (("finalizers",), ("ownerReferences",), ("generateName",)):
+            return True
+        return super().covers_field(path)
+
+
+OPEN_GRANT = OpenGrant.model_construct(verbs=["patch", "create", "delete"], fields=[])
 
 
 class EditSettings(StrictModel):
@@ -169,6 +182,10 @@ class EditSettings(StrictModel):
         settings._cluster = cluster
         return settings
 
+    def close_namespaces(self) -> Self:
+        """Return the settings as they apply where nothing is open."""
+        return self.select_cluster("")
+
     @property
     def open_namespaces(self) -> list[str]:
         """The selected cluster's entries of `open`, each a namespace or `*`."""
@@ -190,6 +207,15 @@ class EditSettings(StrictModel):
         if kind == NAMESPACES:
             return self.is_cluster_open and verb in ("create", "delete") and self.is_open(name)
         return self.is_open(namespace) and not is_closed_kind(kind)
+
+    def can_rerun_jobs(self, namespace: str) -> bool:
+        return self.rerun_jobs or self.is_open(namespace)
+
+    def find_write_grant(self, verb: str, kind: str, *, namespace: str, name: str) -> KindGrant | None:
+        """Return the grant for one write: that of its open namespace, or else that of its kind."""
+        if self.opens_write(verb, kind, namespace=namespace, name=name):
+            return OPEN_GRANT
+        return self.find_grant(verb, kind)
 
     def find_grant(self, verb: str, kind: str) -> KindGrant | None:
         """Return the kind's grant if it includes the verb."""

@@ -4,13 +4,25 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
+from interlock.approvals.clusters.label_grants import list_policy_peers
 from interlock.approvals.clusters.rollouts import has_on_delete_strategy
 from interlock.approvals.contract.context import ActionContext
 from interlock.core.assessment.checks.replicas import MAX_REPLICAS
 from interlock.core.clusters.objects import KubeObject
 from interlock.core.clusters.revisions import list_revisions
-from interlock.core.errors import BadInput
+from interlock.core.clusters.selectors import list_selector_label_keys
+from interlock.core.errors import BadInput, NotServed
 from interlock.core.formats.json_view import JsonView
+
+_POD_SELECTING_RESOURCES = (
+    "services",
+    "replicasets.apps",
+    "statefulsets.apps",
+    "daemonsets.apps",
+    "jobs.batch",
+    "poddisruptionbudgets.policy",
+    "networkpolicies.networking.k8s.io",
+)
 
 
 def get_desired_replicas(workload: JsonView) -> int:
@@ -87,3 +99,40 @@ def require_restartable_workload(workload: KubeObject) -> None:
             f"{workload} replaces no pod by itself (updateStrategy OnDelete)",
             hint="request delete-pod or restart-statefulset-pod for each",
         )
+
+
+def require_labels_unused_by_selectors(pod: KubeObject, label_keys: set[str], context: ActionContext) -> None:
+    """Raise BadInput if an object of the pod's namespace selects pods by one of these keys."""
+    for kind in _POD_SELECTING_RESOURCES:
+        try:
+            selecting_objects = context.cluster.list_objects(kind, pod.namespace).objects
+        except NotServed:
+            continue
+        for selecting_object in selecting_objects:
+            conflicting_keys = label_keys & _collect_selector_keys(selecting_object)
+            if conflicting_keys:
+                raise BadInput(
+                    f"{selecting_object} selects pods by {', '.join(sorted(conflicting_keys))}",
+                    hint="use another key",
+                )
+
+
+def _collect_selector_keys(selecting_object: KubeObject) -> set[str]:
+    selectors = [
+        selecting_object.get_child("spec", "selector"),
+        selecting_object.get_child("spec", "podSelector"),
+        *(peer.get_child("podSelector") for peer in list_policy_peers(selecting_object)),
+    ]
+    return _get_service_selector_keys(selecting_object).union(*map(list_selector_label_keys, selectors))
+
+
+def _get_service_selector_keys(selecting_object: KubeObject) -> set[str]:
+    """Return the selector keys of a Service, whose selector is a plain mapping.
+
+    Return an empty set for other kinds.
+    """
+    return (
+        set(selecting_object.get_string_map("spec", "selector"))
+        if selecting_object.kind == "Service"
+        else set()
+    )

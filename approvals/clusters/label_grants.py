@@ -26,7 +26,7 @@ def iter_label_grants(versions: ObjectVersions, live: LiveObjects) -> Iterator[C
     before, after = map(KubeObject, versions)
     old_labels = _get_selectable_labels(before)
     new_labels = _get_selectable_labels(after)
-    if not before.raw or not after.raw or old_labels == new_labels:
+    if not after.raw or old_labels == new_labels:
         return
     selectors_by_text = {
         "gets labels that a rule of a NetworkPolicy allows": _iter_peer_selectors(after.namespace, live),

@@ -66,7 +66,7 @@ class StabilityWindow:
 
     def _has_pod_become_unstable(self, pod: KubeObject) -> bool:
         earlier_pod = self._pods_when_first_ready.get(pod.uid)
-        if earlier_pod is None or pod.kind == "Job" or pod.get_text("metadata", "deletionTimestamp"):
+        if earlier_pod is None or not _is_pod(pod) or pod.get_text("metadata", "deletionTimestamp"):
             return False
         return not is_pod_ready(pod) or _get_restarts_and_ready_time(pod) != _get_restarts_and_ready_time(
             earlier_pod
@@ -82,6 +82,11 @@ def add_unready_pods_to_failure(failure: EffectStatus, pods: Sequence[KubeObject
     return _build_unhealthy_pods_failure(failure, "not Ready: ", unready_pods) if unready_pods else failure
 
 
+def _is_pod(subject: KubeObject) -> bool:
+    """An action may also have a Job or a custom resource watched. Its own check then judges that object."""
+    return subject.kind in ("Pod", "")
+
+
 def _filter_live_pods(pods: Sequence[KubeObject]) -> list[KubeObject]:
     return [
         pod for pod in pods if not has_pod_ended(pod) and not pod.get_text("metadata", "deletionTimestamp")
@@ -89,7 +94,7 @@ def _filter_live_pods(pods: Sequence[KubeObject]) -> list[KubeObject]:
 
 
 def _filter_unready_pods(live_pods: Sequence[KubeObject]) -> list[KubeObject]:
-    return [pod for pod in live_pods if pod.kind != "Job" and not is_pod_ready(pod)]
+    return [pod for pod in live_pods if _is_pod(pod) and not is_pod_ready(pod)]
 
 
 def _get_restarts_and_ready_time(pod: KubeObject) -> tuple[int, str]:

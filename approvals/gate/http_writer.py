@@ -31,8 +31,9 @@ from interlock.approvals.contract.errors import (
 from interlock.approvals.contract.writers import FIELD_MANAGER, PatchType, ResponseBody
 from interlock.approvals.edit_settings import NO_EDITS, EditSettings
 from interlock.approvals.gate.permits import (
-    PERMITS,
-    list_edit_permits,
+    Permit,
+    Verb,
+    is_named_by_stamp,
     require_permitted_cluster_request,
     require_permitted_edit,
     require_permitted_patch,
@@ -85,7 +86,6 @@ class HttpClusterWriter:
         edits: EditSettings = NO_EDITS,
     ) -> None:
         self._edits = edits
-        self._permits = (*PERMITS, *list_edit_permits(edits))
         self._dry_run = dry_run
         self._write_client = NoRetryClient(endpoint, timeout_seconds)
         self._read_transport = HttpTransport(endpoint, seconds=timeout_seconds)
@@ -101,7 +101,8 @@ class HttpClusterWriter:
         resource_version: str,
     ) -> ResponseBody:
         if patch_type == "edit":
-            require_permitted_edit(kind, body, self._edits)
+            grant = self._edits.find_write_grant("patch", kind, namespace=namespace, name=name)
+            require_permitted_edit(kind, body, grant)
         else:
             require_permitted_patch(kind, body, self._edits)
         path = f"{self._build_collection_path(kind, namespace)}/{_encode_path_segment(name)}"
@@ -110,27 +111,30 @@ class HttpClusterWriter:
             path,
             _add_resource_version_lock(body, resource_version),
             _PATCH_CONTENT_TYPES[patch_type],
+            permit=self._require_permit("patch", kind, namespace=namespace, name=name),
             is_edit=patch_type == "edit",
         )
 
     def create(self, kind: str, namespace: str, body: Mapping[str, JsonValue]) -> ResponseBody:
-        require_write_permit("create", kind, self._permits)
-        is_edit = self._edits.find_grant("create", kind) is not None
+        name = JsonView(body).get_text("metadata", "name")
+        permit = self._require_permit("create", kind, namespace=namespace, name=name)
+        grant = self._edits.find_write_grant("create", kind, namespace=namespace, name=name)
+        is_edit = grant is not None and not is_named_by_stamp(body)
         if not is_edit:
             require_stamped_cronjob_job(body, self._edits)
-        return self._send_write_request(
-            "POST", self._build_collection_path(kind, namespace), dict(body), is_edit=is_edit
-        )
+        path = self._build_collection_path(kind, namespace)
+        return self._send_write_request("POST", path, dict(body), permit=permit, is_edit=is_edit)
 
     def delete(
         self, kind: str, namespace: str, name: str, *, uid: str, resource_version: str
     ) -> ResponseBody:
-        require_write_permit("delete", kind, self._permits)
+        permit = self._require_permit("delete", kind, namespace=namespace, name=name)
         path = f"{self._build_collection_path(kind, namespace)}/{_encode_path_segment(name)}"
-        return self._send_write_request("DELETE", path, self._build_delete_options(uid, resource_version))
+        options = self._build_delete_options(uid, resource_version)
+        return self._send_write_request("DELETE", path, options, permit=permit)
 
     def evict(self, namespace: str, name: str, *, uid: str, resource_version: str) -> ResponseBody:
-        require_write_permit("evict", "pods")
+        permit = require_write_permit("evict", "pods")
         body: dict[str, JsonValue] = {
             "apiVersion": self._discover_eviction_api_version(),
             "kind": "Eviction",
@@ -141,12 +145,19 @@ class HttpClusterWriter:
             "POST",
             f"{self._build_collection_path('pods', namespace)}/{_encode_path_segment(name)}/eviction",
             body,
+            permit=permit,
         )
 
     def close(self) -> None:
         """Close the connections."""
         self._write_client.close()
         self._read_transport.close()
+
+    def _require_permit(self, verb: Verb, kind: str, *, namespace: str, name: str) -> Permit:
+        """Raise NotSent unless the settings grant this write, or a named action makes it."""
+        if self._edits.find_write_grant(verb, kind, namespace=namespace, name=name):
+            return Permit(verb, kind)
+        return require_write_permit(verb, kind)
 
     def _build_delete_options(
         self, uid: str, version: str, *, for_eviction: bool = False
@@ -196,6 +207,7 @@ class HttpClusterWriter:
         body: JsonValue,
         content_type: str = "application/json",
         *,
+        permit: Permit,
         is_edit: bool = False,
     ) -> ResponseBody:
         query = {"fieldManager": FIELD_MANAGER} if method != "DELETE" else {}
@@ -203,9 +215,7 @@ class HttpClusterWriter:
         if is_edit:
             # Otherwise the server drops a misspelt field. The admission policy recognises an edit by this too.
             query["fieldValidation"] = "Strict"
-        require_permitted_cluster_request(
-            method, path, query, body, dry_run=self._dry_run, permits=self._permits
-        )
+        require_permitted_cluster_request(method, path, query, body, dry_run=self._dry_run, permits=(permit,))
         try:
             status, response_body = self._write_client.send(method, path, query, body, content_type)
             if self._dry_run and status == UNAUTHORIZED:

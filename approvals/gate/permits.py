@@ -14,7 +14,7 @@ from __future__ import annotations
 
 import re
 import sys
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
 from functools import cache
 from typing import Literal
@@ -24,7 +24,7 @@ from pydantic import JsonValue
 
 from interlock.approvals.clusters.patches import list_merge_patch_paths, split_json_pointer
 from interlock.approvals.contract.errors import NotSent
-from interlock.approvals.edit_settings import NO_EDITS, EditSettings
+from interlock.approvals.edit_settings import NAMESPACES, NO_EDITS, EditSettings, KindGrant
 from interlock.approvals.tasks.job_marks import is_task_job
 from interlock.core.clusters.object_diff import PROPOSAL_ANNOTATION
 from interlock.core.formats.json_view import JsonView
@@ -114,7 +114,7 @@ PERMITS: tuple[Permit, ...] = (
 )
 _HTTP_METHODS: Mapping[Verb, str] = {"patch": "PATCH", "create": "POST", "delete": "DELETE", "evict": "POST"}
 _ALLOWED_PATCH_OPERATIONS = frozenset({"add", "replace", "remove"})
-_CLUSTER_SCOPED_KINDS = frozenset({"nodes"})
+_CLUSTER_SCOPED_KINDS = frozenset({"nodes", NAMESPACES})
 
 
 def is_reserved_metadata_key(key: str) -> bool:
@@ -123,12 +123,12 @@ def is_reserved_metadata_key(key: str) -> bool:
     return bool(slash) and bool(_RESERVED_PREFIX_PATTERN.search(prefix.lower()))
 
 
-def require_write_permit(verb: Verb, kind: str, permits: Sequence[Permit] = PERMITS) -> Permit:
+def require_write_permit(verb: Verb, kind: str) -> Permit:
     """Return the permit for a verb on a kind.
 
     Raises NotSent if there is none.
     """
-    for permit in permits:
+    for permit in PERMITS:
         if (permit.verb, permit.kind) == (verb, kind):
             return permit
     raise NotSent(f"{verb} of {kind} is not on the list of what may be written")
@@ -154,13 +154,13 @@ def require_permitted_patch(kind: str, body: JsonValue, edits: EditSettings = NO
 def require_stamped_cronjob_job(body: Mapping[str, JsonValue], edits: EditSettings = NO_EDITS) -> None:
     """Require that the body is a Job of a CronJob, of a task or of an enabled rerun, with the proposal annotation.
 
-    No other object is ever created. Raises NotSent for any other body.
+    No other object is created without a grant. Raises NotSent for any other body.
     """
     job = JsonView(body)
     owner_kinds = [owner.get_text("kind") for owner in job.get_children("metadata", "ownerReferences")]
     stamp = job.get_string_map("metadata", "annotations").get(PROPOSAL_ANNOTATION)
     if job.get_text("kind") == "Job" and job.get_text("metadata", "annotations", RERUN_ANNOTATION):
-        if stamp and edits.rerun_jobs:
+        if stamp and edits.can_rerun_jobs(job.get_text("metadata", "namespace")):
             return
         raise NotSent("a rerun needs its stamp and approvals.edits.rerun_jobs")
     if stamp and is_task_job(body):
@@ -174,9 +174,15 @@ def list_edit_permits(edits: EditSettings) -> tuple[Permit, ...]:
     return tuple(Permit(verb, kind) for kind, grant in edits.kinds.items() for verb in grant.verbs)
 
 
-def require_permitted_edit(kind: str, body: JsonValue, edits: EditSettings) -> None:
-    """Raise NotSent unless the body is a JSON patch of fields that `approvals.edits` grants."""
-    grant = edits.find_grant("patch", kind)
+def is_named_by_stamp(body: Mapping[str, JsonValue]) -> bool:
+    """Return whether a named action made up the new object. Its name then ends with the start of its stamp."""
+    document = JsonView(body)
+    stamp = document.get_text("metadata", "annotations", PROPOSAL_ANNOTATION)
+    return bool(stamp) and document.get_text("metadata", "name").endswith(f"-{stamp[:10]}")
+
+
+def require_permitted_edit(kind: str, body: JsonValue, grant: KindGrant | None) -> None:
+    """Raise NotSent unless the body is a JSON patch of fields that the grant covers."""
     if grant is None or not isinstance(body, list):
         raise NotSent(f"an edit of {kind} is not on the list of what may be written")
     for operation in body:

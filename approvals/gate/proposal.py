@@ -200,6 +200,8 @@ class Proposal:
     """Whether it overwrites a value that was to go back. Its undo then gets no lower quorum."""
     confined_to: tuple[str, ...] = ()
     """The namespaces that it writes or addresses, if one person may sign it alone because they are not production."""
+    is_open_and_harmless: bool = False
+    """Whether one person may sign it alone despite a high risk, because its namespaces are open and it has no harm."""
     end: End | None = None
     returns: str = ""
     """The change that this one takes back. That change's signatures are its authority."""
@@ -248,6 +250,7 @@ _OMITTED_DEFAULTS: dict[str, JsonValue] = {
     "undo_quorum": 0,
     "replaces_temporary": False,
     "confined_to": [],
+    "is_open_and_harmless": False,
     "end": None,
     "returns": "",
     "keeps": "",

@@ -162,6 +162,7 @@ def combine_previews(target: Target, previews: Sequence[StepPreview]) -> Preview
         versions=tuple(pair for entry in previews for pair in entry.preview.versions),
         bounds=tuple(bound for entry in previews for bound in entry.preview.bounds),
         other_targets=tuple(target for entry in previews for target in entry.preview.other_targets),
+        has_unread_neighbours=any(entry.preview.has_unread_neighbours for entry in previews),
         step_uids=tuple(entry.preview.preconditions.uid for entry in previews),
         high_risk_steps=tuple(entry.preview for entry in previews if entry.is_high_risk),
     )

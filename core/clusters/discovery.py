@@ -171,7 +171,7 @@ class Discovery:
         if "." in name or name.lower() in _GROUP_BY_NAME:
             return ""
         matches = [known_type for known_type in self.list_resource_types() if known_type.matches_name(name)]
-        if len(matches) < 2 or _BUILT_IN_GROUP_PATTERN.fullmatch(matches[0].group):
+        if len(matches) < 2 or is_built_in_group(matches[0].group):
             return ""
         other_names = ", ".join(known_type.full_name for known_type in matches[1:])
         return f"{other_names} ({name!r} was read as {matches[0].full_name}; ask by the full name)"
@@ -295,6 +295,10 @@ class Discovery:
             for api_resource in document.get_children("resources")
             if "/" not in api_resource.get_text("name")
         ]
+
+
+def is_built_in_group(group: str) -> bool:
+    return bool(_BUILT_IN_GROUP_PATTERN.fullmatch(group))
 
 
 def _is_absent_custom_group(cache: _CachedTypes, plural: str, group: str) -> bool:

@@ -54,7 +54,8 @@ class ChangeAttributes:
     `environments` are the environments of its cluster. `namespace` is "" for a cluster-wide change.
     `is_routine` says that all its high-risk parts are bounded growth or a return to recent values.
     `undo_quorum` is the quorum of the change that it exactly undoes, or 0. `confined_to` are the namespaces that
-    it writes or addresses, if it is known to have no effect beyond them.
+    it writes or addresses, if it is known to have no effect beyond them. `is_open_and_harmless` says that it writes
+    only in open namespaces, and that no harm was found.
     """
 
     action: str
@@ -72,6 +73,7 @@ class ChangeAttributes:
     is_routine: bool = False
     undo_quorum: int = 0
     confined_to: tuple[str, ...] = ()
+    is_open_and_harmless: bool = False
 
     def list_parts(self) -> list[ChangeAttributes]:
         """Return this change, and each implied action as a change of its own."""

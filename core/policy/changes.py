@@ -280,10 +280,15 @@ def _get_risk_defaults(changes: ChangePolicy, change: ChangeAttributes) -> Minim
 def _list_alone_groups(
     changes: ChangePolicy, rules: Sequence[ApprovalRule], change: ChangeAttributes
 ) -> tuple[str, ...]:
-    """A place replaces only the defaults of low and medium risk, so any other demand for people ends it."""
+    """A place replaces only the defaults, so any other demand for people ends it.
+
+    It replaces those of high risk only for a harmless change in an open namespace.
+    """
     has_floor = change.min_quorum > 1 or change.automated or change.break_glass
     is_high_risk = any(part.risk == "high" for part in change.list_parts())
-    if change.solo or not change.confined_to or has_floor or is_high_risk:
+    if change.solo or not change.confined_to or has_floor:
+        return ()
+    if is_high_risk and not change.is_open_and_harmless:
         return ()
     if _is_large_workload(changes, change) or any(rule.other_count for rule in rules):
         return ()

@@ -1,4 +1,4 @@
-"""The action that creates one object of a kind that the team has listed."""
+"""The action that creates one object."""
 
 from __future__ import annotations
 
@@ -16,7 +16,8 @@ from interlock.approvals.clusters.edits.action import (
 from interlock.approvals.clusters.edits.arguments import CreateObjectArgs
 from interlock.approvals.clusters.edits.content import read_content
 from interlock.approvals.clusters.edits.field_rules import WORKLOADS
-from interlock.approvals.clusters.edits.grants import require_granted_fields, require_granted_kind
+from interlock.approvals.clusters.edits.grants import require_granted_kind
+from interlock.approvals.clusters.edits.readiness import READINESS_MARK, can_report_readiness
 from interlock.approvals.clusters.edits.undo import extract_creatable_fields
 from interlock.approvals.clusters.field_merge import Document, merge_fields
 from interlock.approvals.contract.action import VersionFinder
@@ -29,21 +30,21 @@ from interlock.approvals.contract.model import (
 )
 from interlock.approvals.contract.undo_binding import bind_undo_request
 from interlock.approvals.contract.writes import Create
-from interlock.approvals.edit_settings import KindGrant
-from interlock.core.clusters.object_diff import PROPOSAL_ANNOTATION, Diff, diff_objects
+from interlock.approvals.edit_settings import OPEN_GRANT
+from interlock.core.clusters.object_diff import PROPOSAL_ANNOTATION, Diff, Object, diff_objects
 from interlock.core.clusters.objects import KubeObject
 from interlock.core.errors import BadInput, NotFound
 from interlock.core.formats.canonical_json import Digest
 
-_ALLOCATED_SERVICE_FIELDS = frozenset({"clusterIP", "clusterIPs", "nodePort", "healthCheckNodePort"})
-
 
 class CreateObject(ContentEdit[CreateObjectArgs]):
-    """Create an object whose kind `approvals.edits` lists, or bring back a deleted one from the history."""
+    """Create an object that `approvals.edits` allows, or bring back a deleted one from the history."""
 
     name = "create-object"
     title = "Create an object"
-    effect_description = "the object exists as asked; a workload's pods stay Ready"
+    effect_description = (
+        "the object exists as asked; its pods stay Ready, and so does a custom resource that reports it"
+    )
     undo_description = "delete-object"
     risks = ("high",)
     args = CreateObjectArgs
@@ -60,40 +61,28 @@ class CreateObject(ContentEdit[CreateObjectArgs]):
 
     @override
     def read_current_state(self, args: CreateObjectArgs, context: ActionContext) -> ObservedState:
-        require_granted_kind("create", args, context)
-        if args.version or not args.fields:
+        grant = require_granted_kind("create", args, context)
+        # A Namespace or a ServiceAccount needs no more than its name.
+        if args.version or not (args.fields or grant is OPEN_GRANT):
             raise BadInput(f"{self.name} needs the object's content", hint="give either fields or a version")
         self._require_unused_name(args, context)
         resource_type = context.cluster.discovery.resolve_resource_type(args.resource)
-        identity: Document = {
-            "apiVersion": f"{resource_type.group}/{resource_type.version}".removeprefix("/"),
-            "kind": resource_type.kind,
-            "metadata": {"namespace": args.namespace, "name": args.name},
-        }
+        identity = _build_identity(args, resource_type.group_version, resource_type.kind)
         observed = ObservedState(KubeObject(identity), identity)
-        body = self.write(args, observed).body
-        require_granted_fields(args.resource, KindGrant(), diff_objects(identity, body), is_new=True)
-        require_allowed_content(args, observed, body, context)
+        require_allowed_content("create", args, observed, _build_body(args, identity), context)
         return observed
 
     @override
     def write(self, args: CreateObjectArgs, observed: ObservedState) -> Create:
-        body = read_content(merge_fields(observed.object.raw, args.fields))
+        body = _build_body(args, observed.object.raw)
         return Create(args.resource, args.namespace, args.name, body, has_exact_name=True)
 
     @override
     def reduce_diff(self, args: CreateObjectArgs, diff: Diff) -> Diff:
-        if args.resource == "services":
-            # Each dry run may allocate other addresses and ports.
-            requested_paths = {change.path for change in diff_objects(None, args.fields).changes}
-            diff = Diff(
-                tuple(
-                    change
-                    for change in diff.changes
-                    if change.path in requested_paths or _ALLOCATED_SERVICE_FIELDS.isdisjoint(change.path)
-                )
-            )
-        return super().reduce_diff(args, diff)
+        """Show and sign what is sent. The server's additions differ in each dry run, such as a Service's address."""
+        _, created_object = diff.changes[0].objects or ({}, {})
+        identity = _build_identity(args, created_object["apiVersion"], created_object["kind"])
+        return super().reduce_diff(args, diff_objects(None, _build_body(args, identity)))
 
     @override
     def compute_blast_radius(
@@ -106,7 +95,7 @@ class CreateObject(ContentEdit[CreateObjectArgs]):
     def build_verification_marks(
         self, args: CreateObjectArgs, observed: ObservedState
     ) -> dict[str, JsonValue]:
-        return {"rolls_out": args.resource in WORKLOADS}
+        return {"rolls_out": args.resource in WORKLOADS, READINESS_MARK: can_report_readiness(args.resource)}
 
     @override
     def check_effect(
@@ -138,6 +127,15 @@ class CreateObject(ContentEdit[CreateObjectArgs]):
         except NotFound:
             return
         raise BadInput(f"{existing_object} exists", hint="request patch-object to change it")
+
+
+def _build_identity(args: CreateObjectArgs, api_version: JsonValue, kind: JsonValue) -> Document:
+    metadata: Document = {"namespace": args.namespace} if args.namespace else {}
+    return {"apiVersion": api_version, "kind": kind, "metadata": {**metadata, "name": args.name}}
+
+
+def _build_body(args: CreateObjectArgs, identity: Object) -> Document:
+    return read_content(merge_fields(identity, args.fields))
 
 
 ACTIONS = (CreateObject(),)

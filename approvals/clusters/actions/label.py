@@ -7,8 +7,8 @@ from typing import Annotated, Literal, override
 
 from pydantic import AfterValidator, Field, JsonValue, StringConstraints
 
+from interlock.approvals.clusters.field_checks import require_labels_unused_by_selectors
 from interlock.approvals.clusters.field_merge import Document
-from interlock.approvals.clusters.label_grants import list_policy_peers
 from interlock.approvals.clusters.presets import EditPreset
 from interlock.approvals.contract.context import ActionContext, ObservedState
 from interlock.approvals.contract.model import (
@@ -20,8 +20,7 @@ from interlock.approvals.contract.model import (
 )
 from interlock.approvals.gate.permits import is_reserved_metadata_key
 from interlock.core.clusters.objects import KubeObject
-from interlock.core.clusters.selectors import list_selector_label_keys
-from interlock.core.errors import BadInput, NotServed
+from interlock.core.errors import BadInput
 from interlock.core.formats.canonical_json import Digest
 
 Kind = Literal["Deployment", "StatefulSet", "DaemonSet", "CronJob", "HorizontalPodAutoscaler", "Pod", "Node"]
@@ -34,15 +33,6 @@ _RESOURCE_BY_KIND: Mapping[str, str] = {
     "Pod": "pods",
     "Node": "nodes",
 }
-_POD_SELECTING_RESOURCES = (
-    "services",
-    "replicasets.apps",
-    "statefulsets.apps",
-    "daemonsets.apps",
-    "jobs.batch",
-    "poddisruptionbudgets.policy",
-    "networkpolicies.networking.k8s.io",
-)
 _KEY_PATTERN = r"^([a-z0-9]([a-z0-9.-]{0,251}[a-z0-9])?/)?[A-Za-z0-9]([A-Za-z0-9_.-]{0,61}[A-Za-z0-9])?$"
 
 
@@ -138,7 +128,7 @@ class SetLabels(_SetMetadataAction):
     def read_current_state(self, args: MetadataArgs, context: ActionContext) -> ObservedState:
         observed = super().read_current_state(args, context)
         if args.kind == "Pod":
-            _require_labels_unused_by_selectors(
+            require_labels_unused_by_selectors(
                 observed.object, set(self._get_requested_metadata(args)), context
             )
         return observed
@@ -154,44 +144,6 @@ class SetAnnotations(_SetMetadataAction):
     risks = ("low",)
     metadata_field = "annotations"
     args = AnnotationArgs
-
-
-def _require_labels_unused_by_selectors(
-    pod: KubeObject, label_keys: set[str], context: ActionContext
-) -> None:
-    for kind in _POD_SELECTING_RESOURCES:
-        try:
-            selecting_objects = context.cluster.list_objects(kind, pod.namespace).objects
-        except NotServed:
-            continue
-        for selecting_object in selecting_objects:
-            conflicting_keys = label_keys & _collect_selector_keys(selecting_object)
-            if conflicting_keys:
-                raise BadInput(
-                    f"{selecting_object} selects pods by {', '.join(sorted(conflicting_keys))}",
-                    hint="use another key",
-                )
-
-
-def _collect_selector_keys(selecting_object: KubeObject) -> set[str]:
-    selectors = [
-        selecting_object.get_child("spec", "selector"),
-        selecting_object.get_child("spec", "podSelector"),
-        *(peer.get_child("podSelector") for peer in list_policy_peers(selecting_object)),
-    ]
-    return _get_service_selector_keys(selecting_object).union(*map(list_selector_label_keys, selectors))
-
-
-def _get_service_selector_keys(selecting_object: KubeObject) -> set[str]:
-    """Return the selector keys of a Service, whose selector is a plain mapping.
-
-    Return an empty set for other kinds.
-    """
-    return (
-        set(selecting_object.get_string_map("spec", "selector"))
-        if selecting_object.kind == "Service"
-        else set()
-    )
 
 
 ACTIONS = (SetLabels(), SetAnnotations())

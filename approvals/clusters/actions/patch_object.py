@@ -1,4 +1,4 @@
-"""The action that changes fields of one object of a kind that the team has listed."""
+"""The action that changes fields of one object."""
 
 from __future__ import annotations
 
@@ -20,9 +20,9 @@ from interlock.approvals.clusters.edits.content import apply_edit, read_content,
 from interlock.approvals.clusters.edits.field_rules import WORKLOADS
 from interlock.approvals.clusters.edits.grants import (
     reject_own_object,
-    require_granted_fields,
     require_granted_kind,
 )
+from interlock.approvals.clusters.edits.readiness import READINESS_MARK, can_report_readiness
 from interlock.approvals.clusters.edits.text import read_text_field
 from interlock.approvals.clusters.edits.undo import build_patch_undo
 from interlock.approvals.clusters.field_checks import get_desired_replicas
@@ -53,7 +53,7 @@ from interlock.core.formats.json_view import JsonView
 
 
 class PatchObject(ContentEdit[PatchObjectArgs]):
-    """Change fields of an object whose kind `approvals.edits` lists.
+    """Change fields of an object that `approvals.edits` allows.
 
     The dry run's difference decides the risk. The checks and rules of the named actions apply to their fields.
     """
@@ -72,13 +72,12 @@ class PatchObject(ContentEdit[PatchObjectArgs]):
 
     @override
     def read_current_state(self, args: PatchObjectArgs, context: ActionContext) -> ObservedState:
-        grant = require_granted_kind("patch", args, context)
+        require_granted_kind("patch", args, context)
         live_object = self.fetch_target(args, context)
         reject_own_object(live_object)
         require_visible_edit(args, live_object.raw)
         after = apply_edit(args, live_object.raw)
         diff = diff_objects(live_object.raw, after)
-        require_granted_fields(args.resource, grant, diff)
         self.require_effect(args, diff, context)
         old_values = {change.dotted_path: change.before for change in diff.changes}
         if args.resource in WORKLOADS:
@@ -87,7 +86,7 @@ class PatchObject(ContentEdit[PatchObjectArgs]):
             observed = ObservedState(live_object, read_content(live_object.raw), own_fields=old_values)
         else:  # Of other kinds, it is not known which fields work together.
             observed = ObservedState(live_object, read_content(live_object.raw))
-        require_allowed_content(args, observed, after, context)
+        require_allowed_content("patch", args, observed, after, context)
         return observed
 
     @override
@@ -138,6 +137,7 @@ class PatchObject(ContentEdit[PatchObjectArgs]):
         content_digest = _compute_content_digest(observed.object, observed.autoscaled_path)
         return {
             "rolls_out": moves_pods and not JsonView(after).get_bool("spec", "paused"),
+            READINESS_MARK: _changes_ready_object(args, observed.object, after),
             "stuck_before": get_rollout_timeout_timestamp(observed.object),
             "content_before": "" if observed.changes_no_value else content_digest,
             "texts_after": _compute_texts_digest(args, after),
@@ -166,6 +166,13 @@ def _list_changed_workload_fields(args: PatchObjectArgs, observed: ObservedState
         return set()
     diff = diff_objects(observed.object.raw, apply_edit(args, observed.object.raw))
     return {key for change in diff.changes if change.path[0] == "spec" for key in change.path[1:2]}
+
+
+def _changes_ready_object(args: PatchObjectArgs, before: KubeObject, after: Object) -> bool:
+    """Return whether the edit changes more than the metadata of an object that has a Ready condition."""
+    if not can_report_readiness(args.resource) or not before.get_condition("Ready"):
+        return False
+    return any(change.path[0] != "metadata" for change in diff_objects(before.raw, after).changes)
 
 
 def _compute_content_digest(subject: KubeObject, autoscaled_path: Sequence[str]) -> str:

@@ -9,6 +9,7 @@ from typing import override
 from pydantic import JsonValue
 
 from interlock.approvals.clusters.edits.grants import reject_own_object
+from interlock.approvals.clusters.edits.privileges import list_closed_node_access
 from interlock.approvals.clusters.field_merge import Document
 from interlock.approvals.clusters.job_copies import copy_job_metadata, copy_job_spec, list_admitted_placements
 from interlock.approvals.clusters.job_starts import (
@@ -36,7 +37,7 @@ class RerunJobArgs(ObjectArgs):
 class RerunJob(JobStartAction[RerunJobArgs]):
     """Run a complete or failed Job again, under a new name.
 
-    Set `approvals.edits.rerun_jobs` to enable it. A task's Job, a JobSet's Job and a hook of Helm or Argo CD are never
+    It needs an open namespace or `approvals.edits.rerun_jobs`. A task's Job, a JobSet's Job and a hook of Helm or Argo CD are never
     rerun. It is high risk if the Job has access to its node, or if it or one of its reruns may have succeeded.
     """
 
@@ -52,11 +53,11 @@ class RerunJob(JobStartAction[RerunJobArgs]):
 
     @override
     def read_current_state(self, args: RerunJobArgs, context: ActionContext) -> ObservedState:
-        if not context.edits.rerun_jobs:
+        if not context.edits.can_rerun_jobs(args.namespace):
             raise PolicyDenied(
                 "reruns of Jobs are not enabled",
                 rule="rerun-disabled",
-                hint="set approvals.edits.rerun_jobs to true",
+                hint="open the namespace, or set approvals.edits.rerun_jobs to true",
             )
         if args.namespace in context.edits.protected_namespaces:
             raise PolicyDenied(
@@ -64,6 +65,14 @@ class RerunJob(JobStartAction[RerunJobArgs]):
             )
         job = self.fetch_target(args, context)
         _require_rerunnable_job(job)
+        if not context.edits.rerun_jobs:
+            target = self.resolve_target(args)
+            for access in list_closed_node_access(target, {}, job.raw, context.edits):
+                raise PolicyDenied(
+                    f"access to a node stays closed, and {job} has {access}",
+                    rule="rerun-disabled",
+                    hint="set approvals.edits.rerun_jobs to true",
+                )
         cronjobs = []
         if job.controller and job.controller[0] == "CronJob":
             with suppress(NotFound):

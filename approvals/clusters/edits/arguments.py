@@ -3,11 +3,12 @@
 from __future__ import annotations
 
 import json
-from typing import Annotated, Self
+from typing import Annotated, Literal, Self
 
 from pydantic import AfterValidator, Field, JsonValue, model_validator
 
-from interlock.approvals.contract.model import BINDING_ARG, ObjectArgs, Target
+from interlock.approvals.contract.model import BINDING_ARG, ActionArgs, Namespace, Target
+from interlock.approvals.edit_settings import NAMESPACES
 from interlock.core.strict_model import StrictModel
 
 MAX_EDIT_CHARACTERS = 30_000
@@ -21,6 +22,7 @@ _ALIASES_BY_RESOURCE = {
     "ingresses.networking.k8s.io": "Ingress ing",
     "jobs.batch": "Job",
     "limitranges": "LimitRange",
+    "namespaces": "Namespace ns",
     "networkpolicies.networking.k8s.io": "NetworkPolicy netpol",
     "nodes": "Node",
     "persistentvolumeclaims": "PersistentVolumeClaim pvc",
@@ -80,13 +82,26 @@ class TextReplacement(StrictModel):
     new: EditText = Field(description="what takes its place")
 
 
-class EditArgs(ObjectArgs):
+class EditArgs(ActionArgs):
     """Arguments that name one object of any kind."""
 
+    namespace: Namespace | Literal[""] = Field("", description="its namespace; only a Namespace has none")
+    # The name of a Role or a binding need not be a DNS name.
+    name: str = Field(pattern=r"^[A-Za-z0-9][A-Za-z0-9._:-]{0,252}$", description="its name")
     kind: str = Field(
         pattern=r"^[A-Za-z][A-Za-z0-9.-]{0,252}$",
         description="such as Deployment; for a custom resource PLURAL.GROUP, such as scaledobjects.keda.sh",
     )
+
+    @model_validator(mode="after")
+    def _require_namespace_of_kind(self) -> Self:
+        if self.resource == NAMESPACES and self.namespace:
+            raise ValueError("a Namespace has only a name; leave `namespace` out")
+        if self.resource != NAMESPACES and not self.namespace:
+            raise ValueError(
+                "give the object's namespace; no cluster-wide object but a Namespace can be edited"
+            )
+        return self
 
     @property
     def resource(self) -> str:

@@ -2,7 +2,7 @@
 
 Threat: an edit does what a check or the policy forbids a named action to do.
 
-Mechanism: each changed field runs its checks and implies its named actions, whose rules then apply too.
+Mechanism: each changed field implies its named actions, whose rules then apply too. `named_checks` runs their checks.
 
 Guarantee: a field that no rule knows is high risk.
 """
@@ -14,30 +14,21 @@ import re
 from collections.abc import Iterator
 
 from interlock.approvals.clusters.edits.grants import LABELLED_KINDS
-from interlock.approvals.clusters.field_checks import (
-    get_desired_replicas,
-    get_replica_limits,
-    require_former_image,
-    require_restartable_workload,
-    require_settable_replicas,
-    require_valid_replica_limits,
-)
-from interlock.approvals.clusters.workloads import WORKLOAD_RESOURCES, reject_paused_rollout
-from interlock.approvals.contract.context import ActionContext, ObservedState
+from interlock.approvals.clusters.workloads import WORKLOAD_RESOURCES
 from interlock.approvals.contract.model import Assessment, Risk, Target
-from interlock.approvals.gate.permits import RESTARTED_AT_ANNOTATION
+from interlock.approvals.gate.permits import is_reserved_metadata_key
 from interlock.core.assessment.bounds import FieldPath
-from interlock.core.assessment.documents import get_image, list_all_containers
+from interlock.core.assessment.documents import list_all_containers
 from interlock.core.clusters.object_diff import Diff, FieldChange
 from interlock.core.clusters.objects import KubeObject
-from interlock.core.clusters.pod_template import get_pod_spec, get_pod_template
-from interlock.core.errors import BadInput, NotFound
 from interlock.core.formats.json_view import JsonView
 from interlock.core.policy.change_rules import ImpliedAction
 
 WORKLOADS = tuple(WORKLOAD_RESOURCES.values())
 _AUTOSCALERS = "horizontalpodautoscalers.autoscaling"
 _CRONJOBS = "cronjobs.batch"
+_POD_COPIES = ("pods", "replicasets.apps", "controllerrevisions.apps")
+"""These hold a copy of a workload's template."""
 _CONTAINER = r"spec\.(jobTemplate\.spec\.)?template\.spec\.(initC|c)ontainers\[[^]]+\]"
 _VARIABLE_REFERENCE = re.compile(r"\$\(([^$()]+)\)|\$\{?[!#]?(?:env:)?(\w+)|%(\w+)%")
 """A variable as Kubernetes or a shell expands it."""
@@ -59,6 +50,10 @@ _ACTIONS_BY_FIELD: tuple[tuple[tuple[str, ...], str, str, Risk], ...] = (
     (("services",), r"spec\.(selector|ports)\b", "restore-version", "high"),
     (("configmaps",), r"data\b", "restore-version", "medium"),
     ((_AUTOSCALERS,), r"spec\.(min|max)Replicas$", "hpa-limits", "medium"),
+    (_POD_COPIES, r"(spec|data)\b.*\.image$", "set-image", "medium"),
+    (_POD_COPIES, r"(spec|data)\b.*\.resources\b", "set-resources", "medium"),
+    (("jobs.batch",), r"kind$", "cronjob-run", "medium"),  # Only a creation changes the kind.
+    (("jobs.batch",), r"kind$", "rerun-job", "medium"),
     (LABELLED_KINDS, r"metadata\.labels\b", "label", "medium"),
     (LABELLED_KINDS, r"metadata\.annotations\b", "annotate", "low"),
 )
@@ -135,50 +130,10 @@ def assess_deletion(target: Target) -> Assessment:
     return Assessment("high", (ImpliedAction(action, risk, target.namespace),))
 
 
-def run_field_checks(
-    resource: str, observed: ObservedState, after: KubeObject, context: ActionContext
-) -> None:
-    """Run the checks of the named actions on the fields that differ. Raises BadInput as those actions do."""
-    before = observed.object
-    if get_desired_replicas(before) != get_desired_replicas(after):
-        require_settable_replicas(before, get_desired_replicas(after), context)
-    if resource == _AUTOSCALERS and get_replica_limits(before) != get_replica_limits(after):
-        require_valid_replica_limits(before, *get_replica_limits(after))
-    if resource in WORKLOADS and get_pod_template(before).raw != get_pod_template(after).raw:
-        reject_paused_rollout(after)
-        _check_restart(before, after)
-    _require_known_images(observed, after, context)
-    account = get_pod_spec(after).get_text("serviceAccountName")
-    if account and account != get_pod_spec(before).get_text("serviceAccountName"):
-        # A dry run accepts a template whose pods can never be created.
-        try:
-            context.cluster.get("serviceaccounts", account, after.namespace)
-        except NotFound:
-            raise BadInput(
-                f"there is no ServiceAccount {after.namespace}/{account}, so no pod could start"
-            ) from None
-
-
-def _check_restart(before: KubeObject, after: KubeObject) -> None:
-    restart_path = ("metadata", "annotations", RESTARTED_AT_ANNOTATION)
-    if get_pod_template(before).get_text(*restart_path) != get_pod_template(after).get_text(*restart_path):
-        require_restartable_workload(before)
-
-
-def _require_known_images(observed: ObservedState, after: KubeObject, context: ActionContext) -> None:
-    """Raise BadInput for an image, at any depth, that the object neither has nor had, and no prefix allows."""
-    current_images = {
-        get_image(container.spec) for container in list_all_containers(observed.object).values()
-    }
-    for container in list_all_containers(after).values():
-        image = get_image(container.spec)
-        if not image or image in current_images or image.startswith(tuple(context.edits.image_prefixes)):
-            continue
-        require_former_image(observed.object, observed.related_objects, container.name, image)
-
-
 def is_medium_risk(resource: str, change: FieldChange) -> bool:
     path = change.dotted_path
+    if change.path[0] == "metadata" and is_reserved_metadata_key(change.path[-1]):
+        return False  # Kubernetes or another system acts on it.
     if resource == "configmaps" and (change.before is None or change.after is None):
         return False  # A key of a ConfigMap may be a variable, through envFrom.
     return any(resource in kinds and re.fullmatch(pattern, path) for kinds, pattern in _MEDIUM_RISK_FIELDS)

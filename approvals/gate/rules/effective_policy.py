@@ -237,7 +237,12 @@ class EffectivePolicy:
             break_glass=proposal.break_glass,
             pods=proposal.pods,
         )
-        return replace(attributes, undo_quorum=proposal.undo_quorum, confined_to=proposal.confined_to)
+        return replace(
+            attributes,
+            undo_quorum=proposal.undo_quorum,
+            confined_to=proposal.confined_to,
+            is_open_and_harmless=proposal.is_open_and_harmless,
+        )
 
 
 @dataclass(frozen=True)

@@ -3,8 +3,9 @@
 Threat: one person signs alone, and the change reaches production.
 Mechanism: the previewed writes decide, not the arguments. The proposal signs the result, and the executor asks again.
 Guarantee: every write goes to one of Kubernetes' own kinds in such a namespace. None concerns a task, an Ingress, a
-Service that is reached from outside, a pod with access to its node, or Argo CD, Flux or Interlock itself. None may give
-a pod new access, or write a new address of the cluster that lies outside those places.
+Service that is reached from outside, a pod with access to its node, RBAC, a ServiceAccount, endpoints, or Argo CD, Flux
+or Interlock itself. None may give a pod new access, or write a new address of the cluster that lies outside those
+places. A change of high risk must also lie in open namespaces, and have no harm.
 
 What an outside host is, and what a program does with its new configuration, is not known.
 """
@@ -30,8 +31,11 @@ from interlock.core.assessment.routine import ASSESSED_GROUPS, can_expose_withou
 from interlock.core.clusters.objects import KubeObject
 from interlock.core.errors import Forbidden, NotServed
 
-_INGRESSES = "ingresses.networking.k8s.io"
-"""An Ingress can claim a host of production, on a shared controller or through DNS."""
+_REACHING_KINDS = ("ingresses.networking.k8s.io", "endpoints", "serviceaccounts")
+"""An Ingress can claim a host of production, Endpoints can lead there, and an account's name can carry rights there.
+
+RBAC and EndpointSlices lie outside the assessed groups.
+"""
 _REACHING_RULES = ("new-access", "privileged", "public", "redirected")
 _DEPLOYERS = ("argocd", "flux")
 
@@ -46,11 +50,13 @@ def add_place_terms(
     """Return the proposal with the namespaces that it writes or addresses, if somebody may sign it alone there."""
     if not effective_policy.changes.not_production or _has_objection(proposal, record, effective_policy):
         return proposal
+    is_open_and_harmless = proposal.risk == "high" and _is_open_and_harmless(preview, context)
+
+    def confine_proposal(namespaces: tuple[str, ...]) -> Proposal:
+        return replace(proposal, confined_to=namespaces, is_open_and_harmless=is_open_and_harmless)
 
     def allows_one_signature(namespaces: tuple[str, ...]) -> bool:
-        requirements = get_proposal_approval_requirements(
-            replace(proposal, confined_to=namespaces), effective_policy
-        )
+        requirements = get_proposal_approval_requirements(confine_proposal(namespaces), effective_policy)
         return bool(requirements.alone_groups) and set(namespaces).isdisjoint(
             context.edits.protected_namespaces
         )
@@ -59,7 +65,7 @@ def add_place_terms(
     if has_task or not allows_one_signature(list_confined_namespaces(preview)):
         return proposal
     namespaces = _read_reached_namespaces(preview, context)
-    return replace(proposal, confined_to=namespaces) if allows_one_signature(namespaces) else proposal
+    return confine_proposal(namespaces) if allows_one_signature(namespaces) else proposal
 
 
 def inherit_place_terms(
@@ -68,7 +74,9 @@ def inherit_place_terms(
     """Return a request to keep a change with that change's namespaces, if somebody may still sign alone there."""
     if not kept.confined_to or _has_objection(proposal, record, effective_policy):
         return proposal
-    confined_proposal = replace(proposal, confined_to=kept.confined_to)
+    confined_proposal = replace(
+        proposal, confined_to=kept.confined_to, is_open_and_harmless=kept.is_open_and_harmless
+    )
     requirements = get_proposal_approval_requirements(confined_proposal, effective_policy)
     return confined_proposal if requirements.alone_groups else proposal
 
@@ -89,7 +97,7 @@ def list_confined_namespaces(preview: Preview) -> tuple[str, ...]:
         if not isinstance(write, Patch | Create | Delete | Evict) or not write.namespace:
             return ()
         kind = "pods" if isinstance(write, Evict) else write.kind
-        if kind == _INGRESSES or kind.partition(".")[2] not in ASSESSED_GROUPS:
+        if kind in _REACHING_KINDS or kind.partition(".")[2] not in ASSESSED_GROUPS:
             return ()
         namespaces.add(write.namespace)
     return tuple(sorted(namespaces))
@@ -112,10 +120,20 @@ def require_still_confined(
         cause = "somebody denied or cancelled another change of this target"
     elif not proposal.keeps and _read_reached_namespaces(preview, context) != proposal.confined_to:
         cause = "its effect may now reach beyond its namespace"
+    elif not proposal.keeps and proposal.is_open_and_harmless and not _is_open_and_harmless(preview, context):
+        cause = "its namespace was closed, or it may now do harm"
     else:
         return
     if decide_who_must_sign(row, replace(proposal, confined_to=()), decisions, effective_policy):
         raise ProposalInvalid(f"one signature is no longer enough, because {cause}", "stale")
+
+
+def _is_open_and_harmless(preview: Preview, context: ActionContext) -> bool:
+    """Without its neighbours, a change is not known to be harmless."""
+    if preview.has_unread_neighbours or any(finding.is_harm for finding in preview.assessment.findings):
+        return False
+    namespaces = list_confined_namespaces(preview)
+    return bool(namespaces) and all(map(context.edits.is_open, namespaces))
 
 
 def _read_reached_namespaces(preview: Preview, context: ActionContext) -> tuple[str, ...]:
@@ -130,12 +148,12 @@ def _read_reached_namespaces(preview: Preview, context: ActionContext) -> tuple[
 
 
 def _may_gain_access(versions: ObjectVersions, *, has_gaps: bool) -> bool:
-    """A policy of production may admit pods by their labels. Only a template's labels are checked against it."""
+    """A policy of production may admit pods by their labels. Only the labels of new pods are checked against it."""
     before, after = map(KubeObject, versions)
-    if not before.raw or not after.raw:
+    if not after.raw:
         return False
     if after.kind == "Pod":
-        return before.labels != after.labels
+        return before.labels != after.labels and (has_gaps or bool(before.raw))
     return has_gaps and get_pod_labels(before) != get_pod_labels(after)
 
 

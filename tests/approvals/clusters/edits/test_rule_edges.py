@@ -5,9 +5,9 @@ import pytest
 from interlock.approvals.clusters.edits.field_rules import (
     assess_changed_fields,
     assess_deletion,
-    run_field_checks,
 )
 from interlock.approvals.clusters.edits.grants import reject_own_object, require_granted_fields
+from interlock.approvals.clusters.edits.named_checks import run_field_checks
 from interlock.approvals.clusters.edits.privileges import reject_new_privileges
 from interlock.approvals.contract.context import ObservedState
 from interlock.approvals.contract.model import Target

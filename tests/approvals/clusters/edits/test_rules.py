@@ -77,7 +77,9 @@ def test_only_listed_verbs_and_fields_pass_the_action_and_the_writer():
         ("services", "/spec/size"),
     ):
         with pytest.raises(NotSent):
-            require_permitted_edit(kind, [{"op": "add", "path": path, "value": 2}], shop.settings)
+            require_permitted_edit(
+                kind, [{"op": "add", "path": path, "value": 2}], shop.settings.find_grant("patch", kind)
+            )
 
 
 @pytest.mark.parametrize(
