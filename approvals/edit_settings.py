@@ -17,6 +17,7 @@ FieldPrefix = Annotated[str, StringConstraints(pattern=r"^[A-Za-z]+(\.[A-Za-z0-9
 NamespaceName = Annotated[str, StringConstraints(pattern=r"^[a-z0-9-]+$")]
 QualifiedName = Annotated[str, StringConstraints(pattern=r"^[a-z0-9-]+/([a-z0-9.-]+|\*)$")]
 OpenPlace = Annotated[str, StringConstraints(pattern=r"^.+/([a-z0-9-]+|\*)$")]
+ApiGroup = Annotated[str, StringConstraints(pattern=r"^[a-z0-9-]+(\.[a-z0-9-]+)+$")]
 ArgumentList = Annotated[list[str], Field(min_length=1)]
 ImageName = Annotated[str, StringConstraints(pattern=r"^\S+$")]
 
@@ -103,6 +104,11 @@ class EditSettings(StrictModel):
         description="The namespaces in which any change can be requested, as `CLUSTER/NAMESPACE`. `CLUSTER/*` "
         "opens all that are not protected, and allows creating and deleting namespaces.",
     )
+    api_groups: list[ApiGroup] = Field(
+        default_factory=list,
+        description="The groups of custom resources that the generated role covers in open namespaces. "
+        "`interlock init --open` adds those that it finds.",
+    )
     low_risk_commands: list[ArgumentList] = Field(
         default_factory=list,
         description="The exact argument lists, such as `[df, -h]`, that `exec` rates as low risk. Any other "
@@ -176,6 +182,13 @@ class EditSettings(StrictModel):
                 raise ValueError(f"`protected_namespaces` keeps {place} closed: remove it from `open`")
         return self
 
+    @model_validator(mode="after")
+    def _reject_forbidden_api_groups(self) -> Self:
+        for group in self.api_groups:
+            if is_forbidden_group(group):
+                raise ValueError(f"{group} can never be granted: remove it from `api_groups`")
+        return self
+
     def select_cluster(self, cluster: str) -> Self:
         """Return the settings as they apply to one cluster. Until one is selected, nothing is open."""
         settings = self.model_copy()
@@ -226,6 +239,11 @@ class EditSettings(StrictModel):
 def is_closed_kind(kind: str) -> bool:
     """Return whether no object of this kind is edited, even in an open namespace."""
     return kind in CLOSED_KINDS or any(kind.endswith(f".{group}") for group in CLOSED_GROUPS)
+
+
+def is_forbidden_group(group: str) -> bool:
+    """Return whether no setting can name this API group."""
+    return any(f".{group}".endswith(f".{forbidden_group}") for forbidden_group in FORBIDDEN_GROUPS)
 
 
 def can_grant_verb(verb: str, kind: str) -> bool:

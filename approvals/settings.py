@@ -10,7 +10,7 @@ from urllib.parse import urlsplit
 
 from pydantic import Field, SecretStr, StringConstraints, model_validator
 
-from interlock.approvals.edit_settings import NO_EDITS, EditSettings
+from interlock.approvals.edit_settings import EVERY_NAMESPACE, NO_EDITS, EditSettings
 from interlock.approvals.pull_requests.forge_writes import DEFAULT_BRANCH_PREFIX, ForgeKind
 from interlock.approvals.tasks.settings import TaskSettings
 from interlock.approvals.tasks.template import TaskName, require_image_digest
@@ -406,6 +406,29 @@ class ApprovalsSettings(StrictModel):
             raise ValueError(
                 "requests and shipped tasks need task_image: Interlock's image, as NAME@sha256:..."
             )
+        return self
+
+    @model_validator(mode="after")
+    def _validate_open_places(self) -> ApprovalsSettings:
+        for place in self.edits.open:
+            cluster, _, namespace = place.rpartition("/")
+            if namespace == EVERY_NAMESPACE and not (self.split or self.solo):
+                raise ValueError(
+                    f"opening {place} needs the split installation or solo mode: name single namespaces in edits.open"
+                )
+            if not self.clusters:  # the chat's side of a split installation, or a replay
+                continue
+            if cluster not in self.clusters:
+                raise ValueError(
+                    f"{place} in edits.open names no cluster for changes: write one of {', '.join(self.clusters)}, "
+                    f"or add approvals.clusters.{cluster}"
+                )
+            writable_namespaces = self.clusters[cluster].namespaces
+            if writable_namespaces and namespace not in writable_namespaces:
+                raise ValueError(
+                    f"{place} in edits.open is outside approvals.clusters.{cluster}.namespaces: "
+                    "remove it, or widen that limit"
+                )
         return self
 
     @property
