@@ -19,7 +19,9 @@ from pathlib import Path
 from typing import TYPE_CHECKING
 
 from interlock.approvals.client.change_client import ChangeClient
+from interlock.approvals.client.command_outputs import LogAccessCheck
 from interlock.approvals.contract.action import VersionFinder
+from interlock.approvals.contract.model import Target
 from interlock.approvals.gate.own_writes import StoredOwnWrites
 from interlock.approvals.gate.rules.effective_policy import PolicyReloader
 from interlock.approvals.gate.rules.source_readers import RuleFinder, SourceFinder, TargetReader
@@ -133,6 +135,7 @@ def open_approval_services(
     read_target: TargetReader = lambda *_: None,
     find_current_rule: RuleFinder = lambda rule: rule,
     can_all_read: ReaderCheck | None = None,
+    can_read_logs: LogAccessCheck = lambda *_: False,
 ) -> Approvals:
     """Create the approval components for this process.
 
@@ -152,6 +155,7 @@ def open_approval_services(
     `map_restricted_repositories` gives those that guard the lines on the card of another pull request.
     `read_target` reads the target of a declared request, and `find_current_rule` gives its source's rule.
     `can_all_read` decides who sees a reason that comes from a turn. It needs the sources.
+    `can_read_logs` asks a cluster that impersonates its readers whether one may read a pod's logs.
 
     Raises BadInput if a key or a setting cannot be used.
     """
@@ -171,6 +175,12 @@ def open_approval_services(
     def is_for_all_readers(_readers: Sequence[Principal], text: RestrictedText) -> bool:
         return text.is_for_all_askers and not settings.get_section(PolicySettings).can_distinguish_readers
 
+    def has_log_access(reader: Principal, pod: Target, container: str) -> bool:
+        cluster_settings = settings.get_section(ClustersSettings).named.get(pod.cluster)
+        return not (cluster_settings and cluster_settings.impersonate) or can_read_logs(
+            reader, pod, container
+        )
+
     can_all_read = can_all_read or is_for_all_readers
     if not can_decide:
         return Approvals(
@@ -184,6 +194,7 @@ def open_approval_services(
                 map_restricted_repositories=map_restricted_repositories,
                 read_target=read_target,
                 can_all_read=can_all_read,
+                has_log_access=has_log_access,
             ),
             change_store,
         )
@@ -251,6 +262,7 @@ def open_approval_services(
         map_restricted_repositories=map_restricted_repositories,
         read_target=read_target,
         can_all_read=can_all_read,
+        has_log_access=has_log_access,
     )
     executor = Executor(
         change_store,

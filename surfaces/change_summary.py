@@ -13,6 +13,7 @@ from typing import TYPE_CHECKING
 
 from interlock.approvals.clusters.actions.end_change import END_ACTION, KEEP_ACTION
 from interlock.approvals.clusters.edits.arguments import get_kind_name
+from interlock.approvals.contract.command_writes import EXEC_ACTION
 from interlock.approvals.record.card import Card
 from interlock.approvals.record.card_findings import format_finding, merge_equal_findings
 from interlock.approvals.record.changes import HIDDEN_REASON_NOTICE, Change
@@ -351,6 +352,8 @@ def describe_requested_action(change: Change) -> str:
         )
     if change.action == "steps":
         return _describe_steps(change) or "run several steps"
+    if change.action == EXEC_ACTION:
+        return format_title(change)
     name = _name_target(change)
     if change.action in _PHRASE_BY_ACTION:
         return _format_phrase(change.action, JsonView(change.args), name)

@@ -100,6 +100,8 @@ class Question:
     """The group whose view the channel shows. The question continues only what that group may read."""
     on_read: Callable[[Sequence[CallRecord]], None] | None = None
     """Gets the calls behind each result, before the model does."""
+    command_id: str = ""
+    """The change whose output the asker hands over with a press."""
 
     def __post_init__(self) -> None:
         if not self.text.strip() and self.alert is None:

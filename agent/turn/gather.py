@@ -12,6 +12,7 @@ from interlock.agent.intake.quotes import convert_alert_payload_to_evidence
 from interlock.agent.team.briefing import TeamBriefing
 from interlock.agent.turn.channel_tool import format_discussion_blocks
 from interlock.agent.turn.clusters import describe_readable_clusters
+from interlock.agent.turn.command_evidence import load_command_evidence
 from interlock.agent.turn.first_runbooks import FirstRunbookSearch
 from interlock.agent.turn.inquiry import Inquiry
 from interlock.agent.turn.investigation_tool import Investigator
@@ -82,6 +83,9 @@ class ContextGatherer:
         )
         blocks += runbook_search.collect_blocks(emit)
         blocks += self.reads.format_evidence_blocks(self.reads.quoted_evidence.values())
+        if question.command_id:
+            output = load_command_evidence(self.runtime, self.reads, self.inquiry.asker, question.command_id)
+            blocks += self.reads.format_evidence_blocks([output])
         payload_evidence = convert_alert_payload_to_evidence(
             self.inquiry.question.alert, self.reads.tool_runner
         )

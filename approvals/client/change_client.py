@@ -25,6 +25,7 @@ from interlock.approvals.client.change_readers import (
     can_read_namespaces,
     select_change_view,
 )
+from interlock.approvals.client.command_outputs import CommandOutputs, LogAccessCheck
 from interlock.approvals.client.expected_approvals import (
     UNKNOWN_APPROVALS,
     build_trial_proposal,
@@ -144,6 +145,7 @@ class ChangeClient(ChangeViewer):
         map_restricted_repositories: Callable[[], SourcesByRepository] = dict,
         read_target: TargetReader = lambda *_: None,
         can_all_read: ReaderCheck = lambda *_: False,
+        has_log_access: LogAccessCheck = lambda *_: False,
     ) -> None:
         """Create the client without reading anything.
 
@@ -155,7 +157,8 @@ class ChangeClient(ChangeViewer):
         `find_sources` gives the sources that guard a draft's repository.
         `map_restricted_repositories` gives those that guard the lines on the card of another pull request.
         `read_target` reads the target of a declared request, with a login that the approvals service lacks.
-        `can_all_read` decides who sees a reason that comes from a turn.
+        `can_all_read` decides who sees a reason that comes from a turn. `has_log_access` asks a cluster who may
+        see the output of a command.
         """
         super().__init__(change_store, get_policy, redactor, can_all_read)
         self._preview = preview or self.get_redacted_change
@@ -165,6 +168,9 @@ class ChangeClient(ChangeViewer):
         self._map_restricted_repositories = map_restricted_repositories
         self._read_target = read_target
         self.approvals_url = url.rstrip("/")
+        self.command_outputs = CommandOutputs(
+            change_store, get_policy, redactor, is_author=self.is_change_author, has_log_access=has_log_access
+        )
 
     def request_change(
         self,

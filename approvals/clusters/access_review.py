@@ -18,6 +18,7 @@ from typing import Protocol, assert_never
 from pydantic import JsonValue
 
 from interlock.approvals.contract.action import Action
+from interlock.approvals.contract.command_writes import AddDebugContainer, RunCommand
 from interlock.approvals.contract.context import ObservedState
 from interlock.approvals.contract.model import ArgsT
 from interlock.approvals.contract.steps import StepsAction
@@ -181,6 +182,13 @@ def list_required_permissions(
     return _list_write_permissions(action, args, observed) if action.has_writes else ()
 
 
+def _list_command_permissions(write: RunCommand | AddDebugContainer) -> list[Access]:
+    permissions = [Access("create", "pods", write.namespace, write.name, "exec")]
+    if isinstance(write, AddDebugContainer):
+        permissions.append(Access("patch", "pods", write.namespace, write.name, "ephemeralcontainers"))
+    return permissions
+
+
 def _list_write_permissions(
     action: Action[ArgsT], args: ArgsT, observed: ObservedState
 ) -> tuple[Access, ...]:
@@ -197,6 +205,8 @@ def _list_write_permissions(
             write_permissions = [Access("delete", write.kind, write.namespace, write.name)]
         case Evict():
             write_permissions = [Access("create", "pods", write.namespace, write.name, "eviction")]
+        case RunCommand() | AddDebugContainer():
+            write_permissions = _list_command_permissions(write)
         case CreateSilence():
             write_permissions = [build_silence_access("create", JsonView(write.body))]
         case ExpireSilence():

@@ -11,6 +11,8 @@ from typing import Literal, Protocol, runtime_checkable
 
 from pydantic import JsonValue
 
+from interlock.approvals.contract.command_writes import AddDebugContainer
+
 PatchType = Literal["merge", "json", "edit"]
 """An edit is a JSON patch that `approvals.edits` permits, and whose field names the server checks."""
 FIELD_MANAGER = "interlock"
@@ -45,6 +47,9 @@ class ClusterWriter(Protocol):
 
     def evict(self, namespace: str, name: str, *, uid: str, resource_version: str) -> ResponseBody:
         """Evict the pod that has this uid and resourceVersion, if its disruption budgets allow it."""
+
+    def add_debug_container(self, write: AddDebugContainer, resource_version: str) -> ResponseBody:
+        """Add an ephemeral container to the pod that has this uid and resourceVersion, and return the pod."""
 
 
 @runtime_checkable

@@ -17,6 +17,11 @@ from interlock.approvals.clusters.patches import (
     apply_merge_patch,
     build_json_patch_operation,
 )
+from interlock.approvals.contract.command_writes import (
+    AddDebugContainer,
+    RunCommand,
+    format_debug_container_name,
+)
 from interlock.approvals.contract.writers import ClusterWriter, PatchType, ResponseBody
 from interlock.approvals.pull_requests.forge_writes import (
     ClosePullRequest,
@@ -147,8 +152,18 @@ class RepositoryWrite:
         return self
 
 
-Verb = Literal["patch", "create", "delete", "evict", "silence", "expire", "pull-request", "steps"]
-Write = Patch | Create | Delete | Evict | CreateSilence | ExpireSilence | PullRequestWrite
+Verb = Literal["patch", "create", "delete", "evict", "silence", "expire", "pull-request", "steps", "exec"]
+Write = (
+    Patch
+    | Create
+    | Delete
+    | Evict
+    | CreateSilence
+    | ExpireSilence
+    | PullRequestWrite
+    | RunCommand
+    | AddDebugContainer
+)
 OutgoingWrite = Write | RepositoryWrite
 
 
@@ -187,8 +202,8 @@ def compute_step_stamp(digest: Digest, number: int) -> Digest:
 def stamp_write_with_digest(write: Write, digest: Digest, current_object: Object) -> Write:
     """Return the write with the proposal's digest added as an annotation, or to a silence's comment.
 
-    A created object also gets its name from the digest. A deletion, an eviction, the expiry of a silence and
-    a pull request cannot carry this stamp, and are returned unchanged.
+    A created object and a debug container get their names from the digest. A deletion, an eviction, a command,
+    the expiry of a silence and a pull request cannot carry this stamp, and are returned unchanged.
     """
     match write:
         case Patch(type="merge"):
@@ -218,6 +233,8 @@ def stamp_write_with_digest(write: Write, digest: Digest, current_object: Object
         case CreateSilence():
             comment = f"{write.body.get('comment', '')} [{PROPOSAL_ANNOTATION}={digest}]"
             return replace(write, body={**write.body, "comment": comment})
+        case AddDebugContainer():
+            return replace(write, container={**write.container, "name": format_debug_container_name(digest)})
         case _:
             return write
 
@@ -227,7 +244,7 @@ def send_cluster_write(write: Write, writer: ClusterWriter, resource_version: st
 
     `resource_version` is the version that was read, and is used as the optimistic lock.
 
-    Raises TypeError for a silence or a pull request.
+    Raises TypeError for a silence, a command or a pull request.
     """
     match write:
         case Patch():
@@ -241,6 +258,10 @@ def send_cluster_write(write: Write, writer: ClusterWriter, resource_version: st
             )
         case Evict():
             return writer.evict(write.namespace, write.name, uid=write.uid, resource_version=resource_version)
+        case AddDebugContainer():
+            return writer.add_debug_container(write, resource_version)
+        case RunCommand():
+            raise TypeError("a command has no dry run, and only `SignedSender.run_command` sends it")
         case CreateSilence() | ExpireSilence():
             raise TypeError("a silence is no write to a cluster, and has no dry run")
         case PullRequestWrite():
@@ -309,6 +330,8 @@ def get_write_verb(write: Write) -> Verb:
             return "expire"
         case PullRequestWrite():
             return "pull-request"
+        case RunCommand() | AddDebugContainer():
+            return "exec"
         case _:
             assert_never(write)
 

@@ -12,11 +12,14 @@ from __future__ import annotations
 
 import json
 import time
-from collections.abc import Mapping
+from collections.abc import Iterator, Mapping, Sequence
+from contextlib import contextmanager
+from typing import Protocol
 
 import httpx  # noqa: TID251 - this is the one room that changes things over HTTP; see docs/architecture.md
 from pydantic import JsonValue
 
+from interlock.approvals.contract.command_writes import AddDebugContainer
 from interlock.approvals.contract.errors import (
     AlreadyThere,
     ApiStatusError,
@@ -30,6 +33,7 @@ from interlock.approvals.contract.errors import (
 )
 from interlock.approvals.contract.writers import FIELD_MANAGER, PatchType, ResponseBody
 from interlock.approvals.edit_settings import NO_EDITS, EditSettings
+from interlock.approvals.gate.command_permits import require_permitted_debug_container
 from interlock.approvals.gate.permits import (
     Permit,
     Verb,
@@ -72,6 +76,15 @@ _CONNECTION_ERRORS = (
     httpx.ProxyError,  # a proxy refused the tunnel
     httpx.UnsupportedProtocol,
 )
+_SWITCHING_PROTOCOLS = 101
+
+
+class UpgradedConnection(Protocol):
+    """The bytes that follow a change of protocol. It raises the errors of httpcore."""
+
+    def read(self, max_bytes: int, timeout: float | None = None) -> bytes: ...
+
+    def write(self, buffer: bytes, timeout: float | None = None) -> None: ...
 
 
 class HttpClusterWriter:
@@ -145,6 +158,24 @@ class HttpClusterWriter:
             "POST",
             f"{self._build_collection_path('pods', namespace)}/{_encode_path_segment(name)}/eviction",
             body,
+            permit=permit,
+        )
+
+    def add_debug_container(self, write: AddDebugContainer, resource_version: str) -> ResponseBody:
+        require_permitted_debug_container(write.namespace, write.container, self._edits)
+        permit = Permit("patch", "pods", subresource="ephemeralcontainers")
+        pod_path = (
+            f"{self._build_collection_path('pods', write.namespace)}/{_encode_path_segment(write.name)}"
+        )
+        body: JsonValue = {
+            "metadata": {"uid": write.uid},
+            "spec": {"ephemeralContainers": [dict(write.container)]},
+        }
+        return self._send_write_request(
+            "PATCH",
+            f"{pod_path}/{permit.subresource}",
+            _add_resource_version_lock(body, resource_version),
+            "application/strategic-merge-patch+json",
             permit=permit,
         )
 
@@ -261,21 +292,49 @@ class NoRetryClient:
         may have been sent and no complete response arrived in time.
         """
         content = None if body is None else json.dumps(body).encode()
-        content_headers = [(b"content-type", content_type.encode()), (b"accept", b"application/json")]
+        headers = {"content-type": content_type, "accept": "application/json"}
+        with self._open_response(method, path, query, headers, content) as response:
+            return response.status_code, _read_json_response(
+                response, time.monotonic() + self._timeout_seconds
+            )
+
+    @contextmanager
+    def open_upgraded_connection(
+        self, path: str, query: Mapping[str, str | Sequence[str]], headers: Mapping[str, str]
+    ) -> Iterator[UpgradedConnection]:
+        """Send one GET that asks for another protocol. Raises as `send` does, and ApiStatusError if it is refused."""
+        with self._open_response("GET", path, query, headers) as response:
+            if response.status_code != _SWITCHING_PROTOCOLS:
+                response_body = _read_json_response(response, time.monotonic() + self._timeout_seconds)
+                _require_success_response(
+                    response.status_code, response_body, f"GET {path}", is_eviction=False
+                )
+                raise OutcomeUnknown(f"GET {path} was answered without a stream")
+            yield response.extensions["network_stream"]
+
+    @contextmanager
+    def _open_response(
+        self,
+        method: str,
+        path: str,
+        query: Mapping[str, str | Sequence[str]],
+        headers: Mapping[str, str],
+        content: bytes | None = None,
+    ) -> Iterator[httpx.Response]:
         try:
             login = self._connections.logins.reload_credentials()
             client = self._connections.get_clients_for_credentials(login).client
         except InterlockError as error:
             raise NotSent(f"nothing was sent: {error.message}", hint=error.hint) from None
         try:
-            headers = [*build_auth_headers(self._endpoint, login), *content_headers]
+            all_headers = build_auth_headers(self._endpoint, login)
+            all_headers += [(name.encode(), value.encode()) for name, value in headers.items()]
             with client.stream(
-                method, path, params=dict(query), content=content, headers=headers
+                method, path, params=dict(query), content=content, headers=all_headers
             ) as response:
-                status, response_body = (
-                    response.status_code,
-                    _read_json_response(response, time.monotonic() + self._timeout_seconds),
-                )
+                if response.status_code == UNAUTHORIZED:
+                    self._connections.logins.renew_credentials(login)
+                yield response
         except _CONNECTION_ERRORS as error:
             raise NotConnected(f"nothing was sent, no connection was made: {type(error).__name__}") from None
         except httpx.InvalidURL as error:
@@ -285,9 +344,6 @@ class NoRetryClient:
                 f"{method} {path} was sent and its answer was lost ({type(error).__name__})",
                 hint="look at the object: it is settled by reading, never by sending again",
             ) from None
-        if status == UNAUTHORIZED:
-            self._connections.logins.renew_credentials(login)
-        return status, response_body
 
     def close(self) -> None:
         """Close the connections."""

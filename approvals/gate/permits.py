@@ -65,6 +65,7 @@ class Permit:
     verb: Verb
     kind: str
     field_paths: tuple[tuple[str, ...], ...] = ()
+    subresource: str = ""
 
 
 PERMITS: tuple[Permit, ...] = (
@@ -236,6 +237,8 @@ def _compile_url_path_pattern(permit: Permit) -> re.Pattern[str]:
     base = rf"/apis/{re.escape(group)}/v[0-9a-z]+" if group else "/api/v1"
     namespace_part = "" if permit.kind in _CLUSTER_SCOPED_KINDS else f"/namespaces/{_NAME_PATTERN}"
     tail = {"create": "", "evict": f"/{_NAME_PATTERN}/eviction"}.get(permit.verb, f"/{_NAME_PATTERN}")
+    if permit.subresource:
+        tail += f"/{permit.subresource}"
     return re.compile(rf"{base}{namespace_part}/{plural}{tail}")
 
 

@@ -13,6 +13,8 @@ from typing import Any, Literal
 
 from sqlalchemy import Connection, Row, bindparam, select
 
+from interlock.approvals.clusters.actions.exec import ExecArgs
+from interlock.approvals.contract.command_writes import EXEC_ACTION
 from interlock.approvals.contract.model import ActionArgs, Target
 from interlock.approvals.gate.decisions import Decision, parse_unverified_decision
 from interlock.approvals.gate.proposal import Proposal, parse_and_verify_proposal
@@ -62,11 +64,13 @@ class Operation:
 
     action: str
     target: Target
+    command: tuple[str, ...] = ()
+    """For `exec`, the container and the argument list."""
 
     @property
-    def starts_job(self) -> bool:
-        """Whether it starts a Job. No precondition then shows that an equal operation has run."""
-        return self.action in ("run-task", "cronjob-run", "rerun-job")
+    def starts_program(self) -> bool:
+        """Whether it starts a Job or a command. No precondition then shows that an equal operation has run."""
+        return self.action in ("run-task", "cronjob-run", "rerun-job", EXEC_ACTION)
 
 
 @dataclass(frozen=True)
@@ -143,6 +147,8 @@ def read_target_record(
 
 def _build_operation(action_name: str, args: ActionArgs) -> Operation:
     target = find_action(action_name).resolve_target(args)
+    if isinstance(args, ExecArgs):
+        return Operation(action_name, target, (args.container, *args.command))
     if target.kind == TASK_KIND:
         parameters = args.model_dump()["parameters"]
         call_digest = compute_json_digest({name: str(value) for name, value in parameters.items()})

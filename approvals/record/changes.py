@@ -191,6 +191,11 @@ class Change:
         return follow_up.is_symptom_gone or follow_up.is_last_check_clean or bool(follow_up.replaced_by)
 
     @property
+    def has_command_output(self) -> bool:
+        """Whether a command ran. `CommandOutputs` decides who sees what it printed."""
+        return self.cause == "command_ran"
+
+    @property
     def has_lost_job(self) -> bool:
         """Whether it counts as failed only because its Job was deleted before anybody saw how it ended."""
         if self.state != "FAILED" or self.cause != "job_ended" or self.outcome is None:

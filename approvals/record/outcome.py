@@ -13,11 +13,11 @@ from interlock.approvals.pull_requests.repositories import PullRequest
 from interlock.approvals.record.request_command import format_request_command
 from interlock.approvals.sequences.progress import StepResult
 
-Cause = Literal["applied", "not_working", "job_ended", "halted", "replaced", "other"]
+Cause = Literal["applied", "not_working", "job_ended", "command_ran", "halted", "replaced", "other"]
 """Why a change ended, where its state leaves that open.
 
 `applied` is a success with nothing to add. `not_working` was made, but its pods do not run. With `job_ended`,
-the outcome has the Job. `halted` and `replaced` were revoked by a halt and by a corrected request.
+the outcome has the Job. With `command_ran`, its output is stored. `halted` and `replaced` were revoked by a halt and by a corrected request.
 """
 CAUSE_FIELD = "cause"
 """Its key in the stored outcome. That of a revoked change has no other key."""

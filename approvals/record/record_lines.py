@@ -18,7 +18,7 @@ def add_record_lines(preview: Preview, record: Sequence[RecordEntry]) -> Preview
     urgent_entries = []
     other_entries = []
     for entry in record:
-        if entry is newest_objection or any(operation.starts_job for operation in entry.operations):
+        if entry is newest_objection or any(operation.starts_program for operation in entry.operations):
             urgent_entries.append(entry)
         else:
             other_entries.append(entry)

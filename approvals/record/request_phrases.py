@@ -2,10 +2,13 @@
 
 from __future__ import annotations
 
+import json
+import shlex
 from collections.abc import Mapping
 
 from pydantic import JsonValue
 
+from interlock.approvals.contract.command_writes import EXEC_ACTION
 from interlock.approvals.sequences.request_steps import list_request_steps
 from interlock.approvals.tasks.rollback_phrase import describe_release_rollback
 from interlock.core.formats.json_view import JsonView
@@ -45,6 +48,7 @@ PHRASE_WORDING = " ".join(
         *_ACTION_TEMPLATES.values(),
         "for another until again in Git, then at least and at most, the limit and request none",
         "the Helm release to its previous revision",
+        "in the container of the pod with the tools of",
     ]
 )
 """The words that a phrase adds to those of a stored request."""
@@ -64,6 +68,8 @@ def describe_change_request(action: str, args: Mapping[str, JsonValue]) -> str:
         return _describe_steps(args)
     if action == "run-task":
         return describe_release_rollback(direct_args) or _describe_task(direct_args)
+    if action == EXEC_ACTION:
+        return describe_command(direct_args)
     if action == "silence":
         return f"silence {', '.join(map(describe_matcher, direct_args.get_children('matchers')))}"
     if action == "set-resources":
@@ -116,6 +122,20 @@ def describe_matcher(matcher: JsonView) -> str:
     operators = ("=~", "!~") if matcher.get_bool("is_regex") else ("=", "!=")
     is_negated = matcher.get_bool("is_equal") is False
     return f"{matcher.get_text('name')}{operators[is_negated]}{matcher.get_text('value')}"
+
+
+def describe_command(args: JsonView) -> str:
+    """Return a phrase such as `run “df -h” in the pod web-1`."""
+    command = args.get_string_list("command")
+    line = shlex.join(command)
+    if line != " ".join(line.split()):  # A message folds line breaks, which mean something to a shell.
+        line = json.dumps(command, ensure_ascii=False)
+    place = f"the pod {args.get_text('name')}"
+    if container := args.get_text("container"):
+        place = f"the container {container} of {place}"
+    if image := args.get_text("image"):
+        place += f" with the tools of {image}"
+    return f"run “{line}” in {place}"
 
 
 def _describe_task(args: JsonView) -> str:

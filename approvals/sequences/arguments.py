@@ -11,6 +11,7 @@ from pydantic import Field, JsonValue
 
 from interlock.approvals.clusters.ownership import PAUSE_ACTION
 from interlock.approvals.contract.action import Action
+from interlock.approvals.contract.command_writes import EXEC_ACTION
 from interlock.approvals.contract.context import ActionContext
 from interlock.approvals.contract.model import ActionArgs, Target
 from interlock.approvals.contract.steps import StepsAction
@@ -61,6 +62,8 @@ def parse_steps(args: SequenceArgs) -> list[SequenceStep]:
             action = find_action(request.action)
             if "seen_target" in request.args:
                 raise BadInput("a declared request cannot be a step", hint="request it alone")
+            if action.name == EXEC_ACTION:
+                raise BadInput("a command cannot be a step", hint="request it alone")
             if action.name == SEQUENCE_ACTION or isinstance(action, StepsAction):
                 raise BadInput(f"{action.name} has steps of its own", hint="request it separately")
             step_args = action.parse_args({"cluster": args.cluster, **request.args})

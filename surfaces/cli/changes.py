@@ -25,6 +25,7 @@ from interlock.surfaces.change_json import (
     build_change_document,
     format_request_command,
 )
+from interlock.surfaces.command_output import HIDDEN_OUTPUT_NOTICE, OUTPUT_HEADING, build_output_field
 
 if TYPE_CHECKING:
     from pydantic import BaseModel, JsonValue
@@ -90,6 +91,7 @@ def load_change_document(runtime: Runtime, id: str) -> dict[str, JsonValue]:
     principal = resolve_current_user(runtime).principal
     change = change_client.get(principal, id)
     document = build_change_document(change, change_client.build_approval_page_url(change))
+    document |= build_output_field(change_client, principal, change)
     if notes := list_notes_about_change(runtime, [principal], change):
         document["team_notes"] = [note.to_json() for note in notes]
     if advice := load_advice(runtime, [principal], change):
@@ -173,7 +175,10 @@ def format_change_details(change: ChangeDocument, *, is_demo: bool = False) -> I
     if change["state"] == "PROPOSED" and (cap_delay := change.get("cap_delay")):
         yield escape_invisible_chars(f"Even if approved, it must wait: {cap_delay['text']}.", multiline=False)
     yield from _format_night_approval(change)
-    yield from _format_change_outcome(change.get("outcome"), is_demo=is_demo)
+    if "output" in change:
+        yield from iter_output_lines(change)
+    else:
+        yield from _format_change_outcome(change.get("outcome"), is_demo=is_demo)
     if follow_up := change.get("follow_up"):
         from interlock.approvals.record.follow_ups import FollowUp
         from interlock.core.clock import parse_time
@@ -325,6 +330,18 @@ def _format_change_outcome(outcome: Mapping[str, Any] | None, *, is_demo: bool) 
     )
     if outcome.get("inverse") and (command := format_request_command(outcome["inverse"], is_demo=is_demo)):
         yield escape_invisible_chars(f"to undo: {command}", multiline=False)
+
+
+def iter_output_lines(change: ChangeDocument) -> Iterable[str]:
+    """Quote each line, so that a command cannot print what looks like a part of the change."""
+    from interlock.approvals.record.command_output import CommandOutput
+
+    if change["output"] is None:
+        yield f"\n{HIDDEN_OUTPUT_NOTICE}"
+        return
+    yield f"\n{OUTPUT_HEADING}:"
+    text = escape_invisible_chars(CommandOutput.model_validate(change["output"]).render_text())
+    yield from (f"  > {line}" for line in text.split("\n"))
 
 
 def _iter_later_events(change: ChangeDocument) -> Iterable[str]:

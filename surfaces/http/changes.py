@@ -27,6 +27,7 @@ from interlock.surfaces.auth.authn import Caller
 from interlock.surfaces.auth.sessions import Session
 from interlock.surfaces.auth.setup import AuthSetup
 from interlock.surfaces.change_json import build_change_document
+from interlock.surfaces.command_output import build_output_field
 from interlock.surfaces.http.change_backends import ChangeBackends
 
 CSRF_HEADER = "x-csrf-token"
@@ -135,9 +136,11 @@ class ChangesApi:
         @routes.get("/changes/{name}", summary="Get one change")
         def change(name: str, request: Request, response: Response) -> JsonBody:
             caller = self._authenticate_with_scope(request, "read")
-            stored_change = self._backends.require_change_client().get(caller.principal, name)
+            change_client = self._backends.require_change_client()
+            stored_change = change_client.get(caller.principal, name)
             self._add_csrf_token_header(request, response, build_change_csrf_subject(stored_change))
-            return self._serialize_change(stored_change)
+            output_field = build_output_field(change_client, caller.principal, stored_change)
+            return self._serialize_change(stored_change) | output_field
 
         @routes.get("/changes/{name}/history", summary="Get the history of a change")
         def history(name: str, request: Request) -> JsonBody:

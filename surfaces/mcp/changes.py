@@ -13,6 +13,7 @@ from typing import TYPE_CHECKING
 from mcp_types import ToolAnnotations
 from pydantic import BaseModel, ConfigDict, Field, JsonValue
 
+from interlock.approvals.contract.command_writes import EXEC_ACTION
 from interlock.approvals.settings import ApprovalsSettings
 from interlock.core.clusters.settings import ClustersSettings
 from interlock.core.errors import BadInput, UnknownName
@@ -138,6 +139,8 @@ def _build_change_reply(change: Change, url: str, git_warning: str, *, is_demo: 
     if is_demo and change.state == "PROPOSED":
         command = " ".join(["interlock", *list_approval_arguments(change.id, change.digest)])
         status += f"\n{RECORDING_NOTICE} The user approves it in a terminal: {command}"
+    if change.action == EXEC_ACTION:
+        status += f"\nOnce it has run, the resource proposal://{change.id} has its output."
     card = change.card.render_text() if change.card else ""
     if git_warning:
         card += f"\n{git_warning}"

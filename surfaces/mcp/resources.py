@@ -18,6 +18,7 @@ from mcp.server.mcpserver.exceptions import ResourceError, ResourceNotFoundError
 from pydantic import JsonValue
 
 from interlock.core.errors import Forbidden, InterlockError, NotFound, UnknownName
+from interlock.surfaces.command_output import build_output_field
 from interlock.surfaces.mcp.caller import McpCaller, require_current_caller
 from interlock.surfaces.mcp.changes import ChangeClientSource, build_decision_url, require_change_client
 from interlock.surfaces.mcp.paging import read_evidence_page
@@ -136,7 +137,8 @@ class ResourceReader:
         change_client = require_change_client(self.change_client or (lambda: None))
         change = change_client.get(caller.principal, change_id)
         url = build_decision_url(change, change_client, self.get_runtime(), caller)
-        return json.dumps({**change.to_json(), "view": build_change_view(change).to_json(), "url": url})
+        document = {**change.to_json(), "view": build_change_view(change).to_json(), "url": url}
+        return json.dumps(document | build_output_field(change_client, caller.principal, change))
 
 
 def register_resources(server: MCPServer[Any], resource_reader: ResourceReader) -> None:

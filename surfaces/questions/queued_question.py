@@ -53,6 +53,7 @@ class QueuedQuestion:
     accepted_at: datetime
     file_names_by_key: dict[str, str] = field(default_factory=dict)
     has_request_scope: bool = True
+    command_id: str = ""
 
     @classmethod
     def from_question(cls, question: Question, token_id: str, runtime: Runtime) -> QueuedQuestion:
@@ -84,6 +85,7 @@ class QueuedQuestion:
                 quote.upload.key: redact(quote.upload.name) for quote in question.quotes if quote.upload
             },
             has_request_scope=question.has_request_scope,
+            command_id=question.command_id,
         )
 
     @classmethod
@@ -125,6 +127,7 @@ class QueuedQuestion:
             quotes=tuple(quotes),
             note_request=self.note_request,
             has_request_scope=self.has_request_scope,
+            command_id=self.command_id,
         )
 
     def require_valid_asker(self, runtime: Runtime) -> None:

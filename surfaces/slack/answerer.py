@@ -57,6 +57,7 @@ from interlock.surfaces.slack.blocks import (
 )
 from interlock.surfaces.slack.channels import SlackChannels
 from interlock.surfaces.slack.charts import build_chart_blocks
+from interlock.surfaces.slack.command_output import require_hand_over
 from interlock.surfaces.slack.content import Piece, parse_message_time
 from interlock.surfaces.slack.deliveries import (
     APP_MESSAGE_KIND,
@@ -303,6 +304,8 @@ class Answerer:
             if is_stop:  # it counts where it was said, even if nobody can ask there any more
                 return question, person
             self._require_right_to_ask(person.principal)
+            if question.command_id:
+                require_hand_over(self._runtime, person.principal, question.command_id)
             return self._resolve_answer_thread(question, person), person
         except PolicyDenied as denial:
             if not question.is_plain_reply:
@@ -573,6 +576,7 @@ class Answerer:
             on_read=partial(self._freeze_hidden_progress, progress, group_reader),
             shared=True,
             typed_values=thread_question.typed_values,
+            command_id=thread_question.command_id,
             key=thread_question.key,
             channel=thread_question.thread.channel,
             subscriber=self._build_watch_subscriber(thread_question, conversation),

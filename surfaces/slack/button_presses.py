@@ -40,12 +40,14 @@ from interlock.surfaces.serve_settings import ServeSettings
 from interlock.surfaces.slack.api import NotPosted
 from interlock.surfaces.slack.blocks import PART_ACTION_PREFIX, build_detail_message
 from interlock.surfaces.slack.channels import SlackChannels
+from interlock.surfaces.slack.command_output import build_output_message
 from interlock.surfaces.slack.deliveries import (
     AGAIN_ACTION,
     END_NOW_ACTION,
     KEEP_ACTION,
     OFFER_ACTION_PREFIX,
     RELEASE_ACTION,
+    SHOW_OUTPUT_ACTION,
     UNDO_ACTION,
     WITHDRAW_ACTION_PREFIX,
 )
@@ -122,6 +124,9 @@ class ButtonPressHandler:
             return
         if action == POSTMORTEM_ACTION:
             self._send_postmortem(thread, user, person, value, delivery.key)
+        elif action == SHOW_OUTPUT_ACTION:
+            content = build_output_message(self._runtime, person.principal, value)
+            self._poster.post_ephemeral_message(thread, user, content)
         elif action.startswith(PART_ACTION_PREFIX):
             self._show_answer_part(thread, user, person, value, action.removeprefix(PART_ACTION_PREFIX))
         elif action.startswith(RATE_ACTION_PREFIX):

@@ -67,10 +67,12 @@ def describe_setback(change: Change, *, hidden: bool) -> str:
 
 
 def describe_request_outcome(change: Change, *, hidden: bool) -> str:
-    """Return the text of a reply about the final outcome of a Job or a declared request, or ''.
+    """Return the text of a reply about the final outcome of a Job, a command or a declared request, or ''.
 
     With `hidden`, it names no object.
     """
+    if change.has_command_output:
+        return f"The command of {change.id} was run." if hidden else f"{change.id}: {change.note}."
     jobs = list_final_jobs(change)
     if jobs and not hidden:
         return f"{change.id}: {_describe_ended_jobs(change, jobs)}"

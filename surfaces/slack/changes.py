@@ -83,6 +83,7 @@ from interlock.surfaces.slack.change_status import (
 )
 from interlock.surfaces.slack.channels import SlackChannels
 from interlock.surfaces.slack.charts import build_chart_blocks
+from interlock.surfaces.slack.command_output import build_output_buttons
 from interlock.surfaces.slack.deliveries import AGAIN_ACTION, RELEASE_ACTION, UNDO_ACTION
 from interlock.surfaces.slack.details import build_evidence_buttons
 from interlock.surfaces.slack.endings import EndAnnouncer, build_end_buttons
@@ -228,9 +229,9 @@ class SlackChangeNotifier:
                     return
             if list_unwarned_approvals(change, advice):
                 self._post_reply(thread, describe_late_concern(change), f"concern:{change.id}{key_suffix}")
-            if outcome_text := describe_request_outcome(change, hidden=not is_visible):
-                self._post_outcome(thread, change, outcome_text, f"outcome:{change.id}{key_suffix}")
-            if has_joined or not self._is_cancelled_on_request(change):
+            self._post_outcome(thread, change, f"outcome:{change.id}{key_suffix}", hidden=not is_visible)
+            is_reported = change.has_command_output and change.state == "FAILED"
+            if not is_reported and (has_joined or not self._is_cancelled_on_request(change)):
                 self._post_setback(
                     thread, change, setback_turns, hidden=not is_visible, key_suffix=key_suffix
                 )
@@ -275,11 +276,13 @@ class SlackChangeNotifier:
             occasion = f"{change.state}:{gone_at.timestamp():.0f}" if gone_at else change.state
             self._post_reply(thread, text, f"setback:{change.id}:{occasion}{key_suffix}")
 
-    def _post_outcome(self, thread: Thread, change: Change, text: str, key: str) -> None:
-        """Mention the person who asked, in the thread in which they did."""
-        if self._poster.find_posted_message(key):
+    def _post_outcome(self, thread: Thread, change: Change, key: str, *, hidden: bool) -> None:
+        """Say how a Job, a call or a command ended. Mention the person who asked, in the thread in which they did."""
+        text = describe_request_outcome(change, hidden=hidden)
+        if not text or self._poster.find_posted_message(key):
             return
-        content = build_text_message(text, bold=False)
+        buttons = build_output_buttons(change, has_model=self._runtime.has_language_model)
+        content = build_text_message(text, buttons, bold=False)
         if change.requesters and self._threads.find_conversation_id(thread) == change.conversation:
             requester_id = change.requesters[0]
             with suppress(NotFound, PolicyDenied):

@@ -23,6 +23,7 @@ from interlock.core.messaging import unread_messages
 from interlock.core.messaging.inbox import NewDelivery
 from interlock.core.redaction import Redactor
 from interlock.core.redaction.marker_numbers import PERSONAL_MARKER_PATTERN
+from interlock.surfaces.command_output import format_hand_over_question
 from interlock.surfaces.slack.content import (
     Piece,
     extract_message_pieces,
@@ -53,6 +54,9 @@ RUNBOOK_ACTION = "runbook"
 """The action id of the button that asks for a runbook's correction, and the `via` value of its question."""
 CORRECTION_ACTION = "correct_runbook"
 """The action id of the same button below an answer that found a runbook outdated."""
+SHOW_OUTPUT_ACTION = "show_output"
+HAND_OVER_ACTION = "hand_over_output"
+"""The action id of the button that gives a command's output to the model, and the `via` value of its question."""
 MAX_QUESTION_LENGTH = 20_000
 VIA_TRIAGE = "triage"
 """The callback id of the message shortcut, and the `via` value of its question."""
@@ -305,14 +309,9 @@ def _parse_button_press(payload: JsonView, redact: Callable[[str], str]) -> NewD
     # A press has no id. The key is a hash of its content, so a replayed payload counts as the same press.
     press_digest = sha256(repr([*body.values(), action.get_text("action_ts")]).encode()).hexdigest()
     body["label"] = action.get_text("text", "text") or action.get_text("selected_option", "text", "text")
-    if action_id in (RUNBOOK_ACTION, CORRECTION_ACTION):
+    if question_fields := _build_button_question(action_id, value):
         root = body["root"] or body["message"]
-        text = (
-            format_runbook_update_question(value)
-            if action_id == RUNBOOK_ACTION
-            else RUNBOOK_CORRECTION_QUESTION
-        )
-        body |= {"root": root, "text": text, "via": RUNBOOK_ACTION}
+        body |= {"root": root, **question_fields}
         return NewDelivery(
             f"slack:press:{press_digest[:32]}",
             QUESTION_KIND,
@@ -326,6 +325,17 @@ def _parse_button_press(payload: JsonView, redact: Callable[[str], str]) -> NewD
     )
     lane = format_request_lane(body["channel"], value[:40]) if requests_change else ""
     return NewDelivery(f"slack:press:{press_digest[:32]}", PRESS_KIND, body, lane)
+
+
+def _build_button_question(action_id: str, value: str) -> dict[str, JsonValue]:
+    """Return the fields of the question that a button asks, or nothing for any other button."""
+    if action_id == HAND_OVER_ACTION:
+        return {"text": format_hand_over_question(value), "via": HAND_OVER_ACTION, "command_id": value}
+    if action_id == RUNBOOK_ACTION:
+        return {"text": format_runbook_update_question(value), "via": RUNBOOK_ACTION}
+    if action_id == CORRECTION_ACTION:
+        return {"text": RUNBOOK_CORRECTION_QUESTION, "via": RUNBOOK_ACTION}
+    return {}
 
 
 def _build_question_body(

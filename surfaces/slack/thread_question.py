@@ -31,6 +31,7 @@ class ThreadQuestion:
     read_discussion: Callable[[], Discussion] | None = None
     typed_values: tuple[str, ...] = ()
     mentions_others: bool = False
+    command_id: str = ""
 
     @classmethod
     def from_delivery(cls, delivery: Delivery) -> ThreadQuestion:
@@ -54,6 +55,7 @@ class ThreadQuestion:
             attached,
             typed_values=tuple(body.get_string_list("typed_values")),
             mentions_others=bool(body.get_bool("mentions_others")),
+            command_id=body.get_text("command_id"),
         )
 
     @property

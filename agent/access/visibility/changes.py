@@ -19,11 +19,12 @@ from interlock.agent.access.visibility.audience import (
 )
 from interlock.agent.access.visibility.restricted_text import can_all_read_text, list_text_calls
 from interlock.approvals.record.request_phrases import PULL_REQUEST_DRAFT
-from interlock.core.errors import Forbidden
+from interlock.core.errors import Forbidden, InterlockError, NotFound
 from interlock.core.evidence.provenance import CallRecord
 from interlock.core.identity import Principal
 
 if TYPE_CHECKING:
+    from interlock.approvals.contract.model import Target
     from interlock.approvals.record.changes import Change
 
 _MAX_TURNS = 200
@@ -66,6 +67,19 @@ def can_all_see_change(
         turn.answer for turn in turns if any(offer.action == change.action for offer in turn.answer.offers)
     ]
     return bool(answers) and all(can_all_see_answer(runtime, readers, answer) for answer in answers)
+
+
+def can_read_pod_logs(runtime: VisibilityServices, reader: Principal, pod: Target, container: str) -> bool:
+    """Ask the cluster as the reader. It checks the right first, so a pod that is gone still tells."""
+    try:
+        runtime.clusters.get_reader(pod.cluster, reader).logs(
+            pod.namespace, pod.name, container, limit_bytes=1
+        )
+    except NotFound:
+        return True
+    except InterlockError:
+        return False
+    return True
 
 
 def read_change_reason(

@@ -10,6 +10,7 @@ from interlock.core.errors import BadInput
 from interlock.core.identity import Principal
 
 REQUEST_LIST_TOOL = "may_request"
+COMMAND_OUTPUT_TOOL = "command_output"
 
 
 class RequestEntryServices(HasSettings, HasPolicy, HasApprovals, Protocol):

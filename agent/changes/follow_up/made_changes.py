@@ -22,6 +22,7 @@ RESTART_ACTIONS = (
     "evict-pod",
     "cronjob-run",
     "rerun-job",
+    "exec",
 )
 """These actions leave no setting behind that a later change could overwrite."""
 

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 from collections.abc import Iterable, Iterator
 from itertools import starmap
 from typing import Any, Literal, get_args, get_origin
@@ -9,6 +10,8 @@ from typing import Any, Literal, get_args, get_origin
 from pydantic.fields import FieldInfo
 
 from interlock.approvals.contract.action import Action
+from interlock.approvals.contract.command_writes import EXEC_ACTION
+from interlock.approvals.edit_settings import EditSettings
 from interlock.approvals.pull_requests.action import PullRequestAction
 from interlock.approvals.registry import load_all_actions
 from interlock.approvals.settings import ApprovalsSettings
@@ -35,6 +38,8 @@ def describe_enabled_actions(settings: ApprovalsSettings) -> str:
     for name, action in load_all_actions().items():
         if name in _EDIT_VERB_BY_ACTION:
             lines += _describe_edit(action, settings)
+        elif name == EXEC_ACTION and settings.edits.open:
+            lines += _describe_commands(settings.edits)
         elif name == "run-task" and tasks:
             lines += [
                 f"{_format_signature(action)}, with these tasks:",
@@ -53,6 +58,8 @@ def list_enabled_actions(
             is_enabled = any(settings.edits.find_grant(verb, kind) for kind in settings.edits.kinds)
         elif name in _SILENCE_ACTIONS:
             is_enabled = assumes_alertmanager or settings.alertmanager is not None
+        elif name == EXEC_ACTION:
+            is_enabled = bool(settings.edits.open)
         elif name == "rerun-job":
             is_enabled = settings.edits.rerun_jobs
         elif name in ("gitops-pause", "gitops-resume"):
@@ -73,6 +80,17 @@ def _describe_plain_actions(actions: Iterable[Action[Any]]) -> list[str]:
         arguments = f"({_format_arguments(action)}) {action.risk_description}".rstrip()
         names_by_arguments.setdefault(arguments, []).append(action.name)
     return [f"- {'|'.join(names)}{arguments}" for arguments, names in names_by_arguments.items()]
+
+
+def _describe_commands(edits: EditSettings) -> Iterator[str]:
+    yield (
+        "exec runs `command`, a list of arguments, in the pod `name` of an open namespace, with no shell or input. "
+        "Offer it only for what no tool reads. You get its output once the requester hands it over."
+    )
+    if edits.low_risk_commands:
+        yield f"  Low risk, exactly so: {', '.join(map(json.dumps, edits.low_risk_commands))}"
+    if edits.debug_images:
+        yield f"  `image`, for a container without tools: {', '.join(edits.debug_images)}"
 
 
 def _describe_task(task: Task) -> str:

@@ -278,6 +278,7 @@ def _open_approval_components(services: Services) -> Approvals | None:
     if not approvals_settings.enabled:
         return None
     from interlock.agent.access.backends.recorded_versions import find_recorded_version
+    from interlock.agent.access.visibility.changes import can_read_pod_logs
     from interlock.agent.access.visibility.restricted_text import can_all_read_text
     from interlock.approvals.bootstrap import open_approval_services
     from interlock.tools.analysis.relations import ClusterRelations
@@ -334,6 +335,7 @@ def _open_approval_components(services: Services) -> Approvals | None:
         read_target=read_target,
         find_current_rule=find_rule,
         can_all_read=partial(can_all_read_text, services),
+        can_read_logs=partial(can_read_pod_logs, services),
         can_decide=not approvals_settings.split,
         is_demo=services.demo is not None,
         editor=PreviewingEditor(

@@ -9,7 +9,11 @@ from datetime import datetime
 from typing import TYPE_CHECKING
 
 from interlock.agent.access.source_contract.source import Source
-from interlock.agent.access.visibility.requests import REQUEST_LIST_TOOL, can_see_request_entry
+from interlock.agent.access.visibility.requests import (
+    COMMAND_OUTPUT_TOOL,
+    REQUEST_LIST_TOOL,
+    can_see_request_entry,
+)
 from interlock.approvals.settings import ApprovalsSettings, list_forge_secrets
 from interlock.core.evidence.provenance import CallRecord
 from interlock.core.identity import Principal
@@ -31,7 +35,14 @@ class ChangeSource(Source):
 
     name = "changes"
     tool_names = frozenset(
-        {"request_change", "withdraw_change", "list_changes", "offer_fix", REQUEST_LIST_TOOL}
+        {
+            "request_change",
+            "withdraw_change",
+            "list_changes",
+            "offer_fix",
+            REQUEST_LIST_TOOL,
+            COMMAND_OUTPUT_TOOL,
+        }
     )
 
     @classmethod
@@ -48,6 +59,10 @@ class ChangeSource(Source):
         """Return `forge:NAME` for each forge."""
         forges = self.runtime.settings.get_section(ApprovalsSettings).forges
         return Origins(sources=frozenset(f"forge:{name}" for name in forges))
+
+    def build_authorization_request(self, call: CallRecord) -> AuthzRequest | None:
+        """The output of a command is no tool of the policy. Its readers need the right to read the pod's logs."""
+        return None if call.tool == COMMAND_OUTPUT_TOOL else super().build_authorization_request(call)
 
     def can_see_call_results(self, reader: Principal, calls: Sequence[CallRecord]) -> bool:
         """Return whether the reader may read the changes of each namespace and open each requested change.
@@ -69,7 +84,15 @@ class ChangeSource(Source):
                 if runtime.approvals is None:
                     return False
                 runtime.approvals.change_client.require_reader(reader, change_id)
+            if not all(self._can_read_output(reader, id) for id in call.find_queries(COMMAND_OUTPUT_TOOL)):
+                return False
         return True
+
+    def _can_read_output(self, reader: Principal, change_id: str) -> bool:
+        if self.runtime.approvals is None:
+            return False
+        client = self.runtime.approvals.change_client
+        return client.command_outputs.can_read_output(reader, client.get_redacted_change(change_id))
 
     def _read_signed_changes(self, cluster: str, since: datetime) -> Iterable[SignedChange]:
         from interlock.agent.access.backends.executed_changes import iter_executed_changes

@@ -19,6 +19,7 @@ from datetime import timedelta
 from functools import partial
 from typing import Any, Protocol
 
+from interlock.approvals.clusters.actions.exec import ExecArgs
 from interlock.approvals.contract.action import Action
 from interlock.approvals.contract.errors import (
     ApiStatusError,
@@ -34,6 +35,7 @@ from interlock.approvals.contract.verification import verify_change_effect
 from interlock.approvals.edit_settings import EditSettings
 from interlock.approvals.gate.connector import ClusterConnector
 from interlock.approvals.gate.decisions import SignedDecision, Signer
+from interlock.approvals.gate.execution.command_run import CommandRun
 from interlock.approvals.gate.execution.end_claims import finish_keeping, record_end_at_claim
 from interlock.approvals.gate.execution.journal import LEASE_DURATION, SqlStepJournal
 from interlock.approvals.gate.execution.locks import Overtaken, read_free_locks, release_locks, take_locks
@@ -141,6 +143,7 @@ class Executor:
         self._stable_for = stable_for
         self._stop = stop or threading.Event()
         self._open_mutator = open_mutator
+        self._redactor = redactor
         self.owner = f"executor-{secrets.token_hex(6)}"
         self._recorder = ExecutionRecorder(change_store, redactor, self.owner)
 
@@ -233,6 +236,11 @@ class Executor:
                 sender = self._create_sender(validated, mutator, journal)
                 if validated.action.name == SEQUENCE_ACTION:
                     return self._run_sequence(id, validated, sender, journal)
+                if isinstance(validated.args, ExecArgs):
+                    run = CommandRun(
+                        validated, validated.args, sender, journal, self._redactor, self._stop.wait
+                    )
+                    return self._run_command(id, run)
                 if isinstance(validated.action, StepsAction):
                     self._run_action_steps(validated, validated.action, sender, journal)
                 else:
@@ -300,6 +308,11 @@ class Executor:
         return self._recorder.record_run_result(
             id, execution_result, "succeed" if execution_result.verified else "fail"
         )
+
+    def _run_command(self, id: str, run: CommandRun) -> State:
+        give_up_slots()
+        result = run.run_command()
+        return self._recorder.record_run_result(id, result, "succeed" if result.verified else "fail")
 
     def _wait_for_turn(self, id: str, journal: SqlStepJournal, targets: Sequence[Target]) -> None:
         """Take the locks for the next step. Raises RunInterrupted if the run is stopped meanwhile."""

@@ -1,8 +1,8 @@
 """The only client that can change a cluster or a service. Only the executor may import this module.
 
 Threat: a change is made that nobody signed. Mechanism: import-linter allows only one module to import this
-one. The client has its own credential, never a reader's. It sends only requests that are listed in `permits`
-or `forge_permits`. Guarantee: a process without this module's credential changes nothing.
+one. The client has its own credential, never a reader's. It sends only requests that are listed in `permits`,
+`command_permits` or `forge_permits`. Guarantee: a process without this module's credential changes nothing.
 """
 
 from __future__ import annotations
@@ -14,9 +14,12 @@ from typing import Literal
 
 from pydantic import JsonValue
 
+from interlock.approvals.contract.command_writes import CommandResult, RunCommand
 from interlock.approvals.contract.errors import ApiStatusError, NotSent, OutcomeUnknown
 from interlock.approvals.contract.writers import ResponseBody
 from interlock.approvals.edit_settings import NO_EDITS, EditSettings
+from interlock.approvals.gate.command_permits import require_permitted_command
+from interlock.approvals.gate.execution.command_stream import stream_command
 from interlock.approvals.gate.forge_permits import require_permitted_forge_request
 from interlock.approvals.gate.http_writer import WRITE_TIMEOUT_SECONDS, HttpClusterWriter, NoRetryClient
 from interlock.approvals.pull_requests.forge_writes import ForgeWrite
@@ -52,6 +55,10 @@ class HttpMutator(HttpClusterWriter):
         self._alertmanager = NoRetryClient(alertmanager, timeout_seconds) if alertmanager else None
         self._forges = forges
         self._timeout_seconds = timeout_seconds
+
+    def run_command(self, write: RunCommand) -> CommandResult:
+        require_permitted_command(write.namespace, self._edits)
+        return stream_command(self._write_client, write)
 
     def create_silence(self, body: Mapping[str, JsonValue]) -> ResponseBody:
         """Create a silence and return `{silenceID}`. An existing silence is never updated."""

@@ -272,17 +272,17 @@ class PreflightValidator:
             return "progress" in (row.plan or {})
 
     def _require_no_repetition(self, validated: ValidatedProposal) -> None:
-        """Raise ProposalInvalid if the same Job was started after the card that the approvers read."""
+        """Raise ProposalInvalid if the same Job or command was started after the card that the approvers read."""
         proposal = validated.proposal
-        job_starts = tuple(operation for operation in validated.operations if operation.starts_job)
-        if not job_starts:
+        program_starts = tuple(operation for operation in validated.operations if operation.starts_program)
+        if not program_starts:
             return
         with self.change_store.store.read() as connection:
             since = proposal.made_at - RECORD_PERIOD  # The audit log gives the order, because clocks differ.
-            record = read_target_record(connection, proposal.id, job_starts, since=since)
+            record = read_target_record(connection, proposal.id, program_starts, since=since)
         for entry in record:
-            is_same_job = entry.ran_at and not set(job_starts).isdisjoint(entry.operations)
-            if is_same_job and has_claim_record(
+            is_same_program = entry.ran_at and not set(program_starts).isdisjoint(entry.operations)
+            if is_same_program and has_claim_record(
                 self.change_store.audit, entry.proposal.digest, proposal.record
             ):
                 raise ProposalInvalid(f"{entry.proposal.id} did the same after this was proposed", "stale")

@@ -11,10 +11,12 @@ Left to the action: the resourceVersion that locks a write, and which signed wri
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping, Sequence
+from dataclasses import replace
 from typing import Literal, Protocol, runtime_checkable
 
 from pydantic import JsonValue
 
+from interlock.approvals.contract.command_writes import CommandResult, RunCommand, format_debug_container_name
 from interlock.approvals.contract.context import ActionContext
 from interlock.approvals.contract.errors import ApiStatusError, Conflict, NotSent, Stale
 from interlock.approvals.contract.writers import ClusterWriter, ResponseBody
@@ -32,6 +34,7 @@ from interlock.approvals.contract.writes import (
 from interlock.approvals.pull_requests.forge_writes import ForgeWrite
 from interlock.approvals.pull_requests.repositories import MAX_RECENT_COMMITS, is_recent_ancestor
 from interlock.core.clusters.object_diff import Object
+from interlock.core.clusters.objects import KubeObject
 from interlock.core.errors import InterlockError
 from interlock.core.formats.canonical_json import Digest
 
@@ -41,6 +44,9 @@ class Mutator(ClusterWriter, Protocol):
     """A writer that makes real changes. The executor creates one and gives it to a sender."""
 
     changes_things: Literal[True]
+
+    def run_command(self, write: RunCommand) -> CommandResult:
+        """Run a command in a pod, and return how it ended."""
 
     def create_silence(self, body: Mapping[str, JsonValue]) -> ResponseBody:
         """Create a silence and return `{silenceID}`."""
@@ -86,18 +92,34 @@ class SignedSender:
 
     def send(self, write: OutgoingWrite, resource_version: str = "") -> ResponseBody:
         """Stamp and send a signed write, as `Sender` describes."""
-        write_digest = self._require_signed_write(write)
-        if write_digest in self._sent_digests:
-            raise NotSent("this write was sent before: it is not sent again")
+        write_digest = self._require_unsent_write(write)
         stamped_write = self._stamp_write(write, resource_version)
-        if not self._is_claim_valid():
-            raise NotSent("this executor stood still until its claim was over: nothing is sent")
-        self._sent_digests.add(write_digest)
+        self._mark_as_sent(write_digest)
         try:
             return self._call_mutator(stamped_write, resource_version)
         except NotSent, ApiStatusError:
             self._sent_digests.remove(write_digest)  # Nothing was changed, so the action may try again.
             raise
+
+    def run_command(self, write: RunCommand) -> CommandResult:
+        """Run a signed command. Raises as `send` does, and Stale if the name now belongs to another pod."""
+        write_digest = self._require_unsent_write(write)
+        if self._fetch_object("pods", write.namespace, write.name).uid != write.uid:
+            raise Stale(f"the pod {write.name} was deleted and created again", changed_fields=("uid",))
+        self._mark_as_sent(write_digest)
+        container = write.container or format_debug_container_name(self.stamp)
+        return self._mutator.run_command(replace(write, container=container))
+
+    def _require_unsent_write(self, write: OutgoingWrite) -> Digest:
+        write_digest = self._require_signed_write(write)
+        if write_digest in self._sent_digests:
+            raise NotSent("this write was sent before: it is not sent again")
+        return write_digest
+
+    def _mark_as_sent(self, write_digest: Digest) -> None:
+        if not self._is_claim_valid():
+            raise NotSent("this executor stood still until its claim was over: nothing is sent")
+        self._sent_digests.add(write_digest)
 
     def _require_signed_write(self, write: OutgoingWrite) -> Digest:
         """Return the signed digest that covers the write."""
@@ -132,13 +154,16 @@ class SignedSender:
 
     def _fetch_locked_object(self, write: Patch, resource_version: str) -> Object:
         """Read the object here, because a JSON patch that is stamped for a wrong one erases the annotations."""
-        try:
-            live_object = self._context.cluster.get(write.kind, write.name, write.namespace or None)
-        except InterlockError as error:
-            raise NotSent(f"nothing was sent: {error.message}", hint=error.hint) from None
+        live_object = self._fetch_object(write.kind, write.namespace, write.name)
         if live_object.get_text("metadata", "resourceVersion") != resource_version:
             raise Conflict(f"{live_object} changed after it was read", status=409)
         return live_object.raw
+
+    def _fetch_object(self, kind: str, namespace: str, name: str) -> KubeObject:
+        try:
+            return self._context.cluster.get(kind, name, namespace or None)
+        except InterlockError as error:
+            raise NotSent(f"nothing was sent: {error.message}", hint=error.hint) from None
 
     def _call_mutator(self, write: OutgoingWrite, resource_version: str) -> ResponseBody:
         match write:

@@ -5,7 +5,8 @@ Mechanism: the previewed writes decide, not the arguments. The proposal signs th
 Guarantee: every write goes to one of Kubernetes' own kinds in such a namespace. None concerns a task, an Ingress, a
 Service that is reached from outside, a pod with access to its node, RBAC, a ServiceAccount, endpoints, or Argo CD, Flux
 or Interlock itself. None may give a pod new access, or write a new address of the cluster that lies outside those
-places. A change of high risk must also lie in open namespaces, and have no harm.
+places. A change of high risk must also lie in open namespaces, and have no harm. A command counts as an edit of its
+pod's template, with its arguments as the new values.
 
 What an outside host is, and what a program does with its new configuration, is not known.
 """
@@ -15,7 +16,11 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import replace
 
+from interlock.approvals.clusters.actions.exec import list_template_edit_actions
+from interlock.approvals.clusters.command_reach import find_command, read_as_template_edit
+from interlock.approvals.clusters.pods import list_pods_with_same_controller
 from interlock.approvals.clusters.reach import collect_addressed_namespaces, concerns_node_access
+from interlock.approvals.contract.command_writes import AddDebugContainer, RunCommand
 from interlock.approvals.contract.context import ActionContext
 from interlock.approvals.contract.model import ObjectVersions, Preview
 from interlock.approvals.contract.writes import Create, Delete, Evict, Patch
@@ -29,7 +34,7 @@ from interlock.approvals.gate.targets import TASK_KIND, RecordEntry, list_operat
 from interlock.core.assessment.cluster import get_pod_labels
 from interlock.core.assessment.routine import ASSESSED_GROUPS, can_expose_without_finding
 from interlock.core.clusters.objects import KubeObject
-from interlock.core.errors import Forbidden, NotServed
+from interlock.core.errors import Forbidden, NotFound, NotServed
 
 _REACHING_KINDS = ("ingresses.networking.k8s.io", "endpoints", "serviceaccounts")
 """An Ingress can claim a host of production, Endpoints can lead there, and an account's name can carry rights there.
@@ -65,7 +70,13 @@ def add_place_terms(
     if has_task or not allows_one_signature(list_confined_namespaces(preview)):
         return proposal
     namespaces = _read_reached_namespaces(preview, context)
-    return confine_proposal(namespaces) if allows_one_signature(namespaces) else proposal
+    if not allows_one_signature(namespaces):
+        return proposal
+    confined_proposal = confine_proposal(namespaces)
+    command = find_command(preview)
+    if command and not _allows_template_edit_alone(confined_proposal, command, effective_policy, context):
+        return proposal
+    return confined_proposal
 
 
 def inherit_place_terms(
@@ -94,6 +105,9 @@ def list_confined_namespaces(preview: Preview) -> tuple[str, ...]:
         return ()
     namespaces = set()
     for write in preview.writes:
+        if isinstance(write, RunCommand | AddDebugContainer):
+            namespaces.add(write.namespace)
+            continue
         if not isinstance(write, Patch | Create | Delete | Evict) or not write.namespace:
             return ()
         kind = "pods" if isinstance(write, Evict) else write.kind
@@ -128,6 +142,24 @@ def require_still_confined(
         raise ProposalInvalid(f"one signature is no longer enough, because {cause}", "stale")
 
 
+def _allows_template_edit_alone(
+    proposal: Proposal, command: RunCommand, effective_policy: EffectivePolicy, context: ActionContext
+) -> bool:
+    """That edit would be high risk and replace all pods of the workload, also if the command is listed."""
+    try:
+        pod = context.cluster.get("pods", command.name, command.namespace)
+        pod_count = len(list_pods_with_same_controller(context, pod)) if pod.controller else 1
+    except Forbidden, NotFound:
+        return False
+    edit = replace(
+        proposal,
+        implied_actions=list_template_edit_actions(command.namespace),
+        pods=pod_count,
+        is_open_and_harmless=True,
+    )
+    return bool(get_proposal_approval_requirements(edit, effective_policy).alone_groups)
+
+
 def _is_open_and_harmless(preview: Preview, context: ActionContext) -> bool:
     """Without its neighbours, a change is not known to be harmless."""
     if preview.has_unread_neighbours or any(finding.is_harm for finding in preview.assessment.findings):
@@ -138,8 +170,13 @@ def _is_open_and_harmless(preview: Preview, context: ActionContext) -> bool:
 
 def _read_reached_namespaces(preview: Preview, context: ActionContext) -> tuple[str, ...]:
     """Return the namespaces of the writes and of their new addresses, or nothing if the change may reach further."""
-    written_namespaces = list_confined_namespaces(preview)
     try:
+        if command := find_command(preview):
+            template_edit = read_as_template_edit(preview, command, context)
+            if template_edit is None:
+                return ()
+            preview = template_edit
+        written_namespaces = list_confined_namespaces(preview)
         if not written_namespaces or concerns_node_access(preview, context.cluster):
             return ()
         return tuple(sorted({*written_namespaces, *collect_addressed_namespaces(preview, context.cluster)}))

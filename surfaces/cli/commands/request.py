@@ -5,6 +5,7 @@ The change is previewed and then waits for approvers. The request itself changes
 
 from __future__ import annotations
 
+import time
 from typing import TYPE_CHECKING
 
 import click
@@ -18,9 +19,14 @@ from interlock.surfaces.cli.options import (
 )
 
 if TYPE_CHECKING:
+    from pydantic import JsonValue
+
     from interlock.agent.runtime import Runtime
+    from interlock.approvals.client.change_client import ChangeClient
     from interlock.approvals.record.changes import Change
     from interlock.core.identity import Principal
+
+_POLL_SECONDS = 1.0
 
 
 @click.command(
@@ -29,9 +35,11 @@ if TYPE_CHECKING:
     "    --arg name=checkout --arg revision=41 --reason 'revision 42 crashes since 10:40'\n"
     "  interlock request scale --arg namespace=shop --arg kind=Deployment --arg name=web --arg replicas=6 \\\n"
     "    --arg until=2h --reason load\n"
+    "  interlock request exec --arg namespace=shop --arg name=web-0 --reason 'disk full?' --wait -- df -h\n"
     "\nWithout --arg cluster the default cluster is meant. Exit code 5: it waits for a decision."
 )
 @click.argument("action")
+@click.argument("command", nargs=-1, metavar="[-- COMMAND...]")
 @click.option(
     "--arg", "pairs", multiple=True, metavar="KEY=VALUE", help="An argument of the action (repeatable)."
 )
@@ -57,17 +65,20 @@ if TYPE_CHECKING:
 @click.option(
     "--cause", default="", help="With --pull-request: a reason that every reader of the repository can see."
 )
+@click.option("--wait", is_flag=True, help="Wait until the change has ended, and show it then.")
 @add_token_file_option
 @add_source_and_demo_options
 @add_json_option
 def request(
     action: str,
+    command: tuple[str, ...],
     pairs: tuple[str, ...],
     reason: str,
     runbook: str,
     break_glass: bool,
     pull_request: bool,
     cause: str,
+    wait: bool,
     token_file: str | None,
     source: RuntimeOptions,
     as_json: bool,
@@ -96,6 +107,7 @@ def request(
     )
     from interlock.surfaces.cli.decisions import read_token_file
     from interlock.surfaces.cli.demo import print_approval_command
+    from interlock.surfaces.command_output import build_output_field
 
     action_definition = find_action(action)
     if pull_request and action not in GIT_CAPABLE_ACTIONS:
@@ -107,6 +119,7 @@ def request(
             "--cause is for the text of a pull request", hint="add --pull-request, or use --reason"
         )
     args = parse_key_value_arguments(pairs, list_string_field_names(action_definition.args))
+    args = _add_command_argument(action, args, command)
     token = read_token_file(token_file)
     with source.open_runtime() as runtime:
         change_client = require_change_client(runtime)
@@ -138,9 +151,11 @@ def request(
             )
             raise
         _execute_signed_return(runtime, change)
-        change_json = build_change_document(
-            change_client.get(requester, change.id), change_client.build_approval_page_url(change)
-        )
+        page_url = change_client.build_approval_page_url(change)
+        change = change_client.get(requester, change.id)
+        change = _wait_for_end(change_client, requester, change, page_url) if wait else change
+        change_json = build_change_document(change, page_url)
+        change_json |= build_output_field(change_client, requester, change)
         print_change(change_json, as_json=as_json, is_demo=bool(source.demo_role))
         if not as_json:
             print_new_advice(runtime, change.id)
@@ -150,6 +165,33 @@ def request(
     elif not (source.demo_role or source.replay or as_json):
         print_approval_step(change_json)
     return get_change_exit_code(change_json)
+
+
+def _add_command_argument(
+    action: str, args: dict[str, JsonValue], command: tuple[str, ...]
+) -> dict[str, JsonValue]:
+    if action == "exec" and not command and "command" not in args:
+        raise BadInput("exec needs a command", hint="put it last, after two dashes: -- df -h")
+    if not command:
+        return args
+    if action != "exec":
+        raise BadInput(f"{action} takes no command, such as {command[0]!r}", hint="write --arg KEY=VALUE")
+    if "command" in args:
+        raise BadInput("the command is given twice", hint="leave out --arg command")
+    return {**args, "command": [*command]}
+
+
+def _wait_for_end(client: ChangeClient, requester: Principal, change: Change, page_url: str) -> Change:
+    """Return the change once it has ended or expired. Another process approves and executes it."""
+    from interlock.core.clock import SystemClock
+
+    if change.is_open:
+        place = page_url or f"interlock show {change.id}"
+        click.echo(f"- waiting for {change.id} ({place}); Ctrl-C ends only the waiting", err=True)
+    while change.is_running or (change.is_open and SystemClock().now() < change.expires_at):
+        time.sleep(_POLL_SECONDS)
+        change = client.get(requester, change.id)
+    return change
 
 
 def _execute_signed_return(runtime: Runtime, change: Change) -> None:

@@ -34,6 +34,7 @@ from interlock.core.text.wording import capitalize_sentence
 from interlock.surfaces.change_differences import Difference
 from interlock.surfaces.change_json import format_request_command
 from interlock.surfaces.change_summary import RequestSummary, summarize_request
+from interlock.surfaces.command_output import HIDDEN_OUTPUT_NOTICE, OUTPUT_HEADING
 from interlock.surfaces.http.pages.change_preview import render_change_preview
 from interlock.surfaces.http.pages.change_progress import can_still_move, is_in_progress
 from interlock.surfaces.http.pages.change_story import (
@@ -114,8 +115,9 @@ def render_change_page(
         _render_execution_outcome(
             change.outcome, is_demo=view.site.is_demo, is_undone=not change.can_request_undo
         )
-        if change.outcome
+        if change.outcome and not change.has_command_output
         else None,
+        _render_command_output(view) if change.has_command_output else None,
         _render_approval_card(change, change.card, summary, title, view)
         if change.card
         else _render_request_without_preview(change, view),
@@ -465,6 +467,16 @@ def _render_decisions_table(change: Change, view: ChangePageView) -> Html:
     )
     return render_section(
         "Decisions", render_tag("table", table_head, render_tag("tbody", *rows), class_="decisions")
+    )
+
+
+def _render_command_output(view: ChangePageView) -> Html:
+    if view.output_text is None:
+        return render_tag("p", HIDDEN_OUTPUT_NOTICE, class_="note")
+    return render_section(
+        "Output",
+        render_tag("p", f"{OUTPUT_HEADING}:", class_="soft"),
+        render_tag("pre", escape_invisible_chars(view.output_text), tabindex="0"),
     )
 
 

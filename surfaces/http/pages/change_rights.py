@@ -91,6 +91,8 @@ def _predict_verdict_refusals(workflow: ApprovalWorkflow, caller: Caller, change
 def _can_request_next(client: ChangeClient, caller: Caller, change: Change, route: str) -> bool:
     from interlock.approvals.gate.rules.effective_policy import ActionScope
 
+    if route == "continue":
+        return client.command_outputs.can_hand_over(caller.principal, change)
     if client.read_halt_reason() or find_refusal(client.require_press_rule):
         return False
     if route == "end":

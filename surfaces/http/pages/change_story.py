@@ -19,6 +19,7 @@ from interlock.surfaces.change_words import (
     describe_participants,
     describe_uncounted_approvals,
 )
+from interlock.surfaces.command_output import HAND_OVER_LABEL
 from interlock.surfaces.http.pages.change_progress import render_change_progress
 from interlock.surfaces.http.pages.html import EMPTY_HTML, Child, Html, join_html, render_tag
 from interlock.surfaces.http.pages.layout import link_bracketed_changes, render_bullet_list
@@ -174,6 +175,8 @@ def list_next_requests(change: Change) -> dict[str, str]:
     """Return the label of each request that can follow a change, by its route in the chat service."""
     if change.can_be_requested_again:
         return {"again": "Request again"}
+    if change.has_command_output:
+        return {"continue": HAND_OVER_LABEL}
     if change.awaits_end:
         return {
             "end": "End it now",

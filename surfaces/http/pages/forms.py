@@ -72,6 +72,8 @@ class ChangePageView:
     """Whether the change is from a recording, in a service where nobody can sign in to decide."""
     is_rehearsed: bool = False
     present_state: PresentState | None = None
+    output_text: str | None = None
+    """What the change's command printed, if the viewer may see it."""
 
     @property
     def working_buttons(self) -> set[str]:

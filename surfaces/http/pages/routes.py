@@ -230,7 +230,9 @@ class ChangePages:
             and change.card is not None
             and change.card.source == "replay"
         )
+        output = change_client.command_outputs.find_output(caller.principal, change)
         return ChangePageView(
+            output_text=output.render_text() if output else None,
             site=personalize_site_navigation(caller, self._auth, self._site),
             now=SystemClock().now(),
             viewer_id=caller.principal.id,

@@ -132,4 +132,9 @@ def test_a_task_says_how_its_job_ended(condition, state, phrase):
 
 def test_a_task_a_cronjobs_run_and_a_rerun_start_a_job():
     actions = ("run-task", "cronjob-run", "rerun-job", "delete-job")
-    assert [Operation(action, INTENT.target).starts_job for action in actions] == [True, True, True, False]
+    assert [Operation(action, INTENT.target).starts_program for action in actions] == [
+        True,
+        True,
+        True,
+        False,
+    ]

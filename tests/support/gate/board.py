@@ -7,7 +7,7 @@ from collections.abc import Callable, Mapping
 from contextlib import suppress
 from copy import deepcopy
 from dataclasses import dataclass, field
-from typing import Any, Literal
+from typing import Any, Literal, NoReturn
 
 from interlock.approvals.clusters.patches import apply_json_patch, apply_merge_patch
 from interlock.approvals.contract.errors import (
@@ -190,6 +190,12 @@ class Verbs:
 
     def evict(self, namespace: str, name: str, *, uid: str, resource_version: str) -> Mapping[str, Any]:
         return self._removed("evict", ("pods", namespace, name), uid, resource_version)
+
+    def add_debug_container(self, write: object, resource_version: str) -> NoReturn:
+        raise NotSent("a board runs no containers")
+
+    def run_command(self, write: object) -> NoReturn:
+        raise NotSent("a board runs no containers")
 
     def close(self) -> None:
         pass

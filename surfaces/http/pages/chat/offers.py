@@ -7,21 +7,26 @@ change; other people decide on its page.
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
+from contextlib import suppress
 from dataclasses import replace
 from functools import partial
 from urllib.parse import quote
 
 from fastapi import APIRouter, Request
 from fastapi.responses import RedirectResponse, Response
+from starlette.concurrency import run_in_threadpool
 
+from interlock.agent.answers.turns import Turn
 from interlock.agent.changes.offers.steps import format_offer_path
 from interlock.agent.incidents.answers import load_triage_turn
 from interlock.agent.incidents.client import IncidentClient
+from interlock.agent.intake.model import Question
 from interlock.approvals.record.changes import Change
-from interlock.core.errors import NotFound, PolicyDenied
-from interlock.core.store.conversations import format_turn_reference
+from interlock.core.errors import Forbidden, NotFound, NotServed, PolicyDenied
+from interlock.core.store.conversations import format_turn_reference, generate_conversation_id
 from interlock.surfaces.auth.authn import Caller
+from interlock.surfaces.command_output import NO_MODEL_MESSAGE, format_hand_over_question
 from interlock.surfaces.http.pages.chat.answer import TurnView, render_offer_button
 from interlock.surfaces.http.pages.chat.context import ChatContext
 from interlock.surfaces.http.pages.html import render_tag
@@ -48,6 +53,7 @@ class OfferRoutes:
         router.add_api_route("/changes/{id}/withdraw", self.withdraw_open_request, methods=["POST"])
         router.add_api_route("/changes/{id}/end", self.request_early_end, methods=["POST"])
         router.add_api_route("/changes/{id}/keep", self.request_keeping, methods=["POST"])
+        router.add_api_route("/changes/{id}/continue", self.hand_over_output, methods=["POST"])
         offer_path = "/conversations/{name}/{number}/offers/{index}"
         router.add_api_route(offer_path, self.show_offer, methods=["GET"])
         router.add_api_route(offer_path, self.confirm_offer, methods=["POST"])
@@ -134,6 +140,35 @@ class OfferRoutes:
         from interlock.agent.changes.offers.endings import request_other_end
 
         return self._request_next_change(request, id, partial(request_other_end, "keep-change"))
+
+    async def hand_over_output(self, request: Request, id: str) -> Response:
+        """Give the output of a command to the model, and stream its answer."""
+        caller = await run_in_threadpool(self._context.authenticate_reader, request)
+        question = await run_in_threadpool(self._build_hand_over_question, caller, id)
+        return await self._context.stream_answer_page(caller, question, question.text)
+
+    def _build_hand_over_question(self, caller: Caller, change_id: str) -> Question:
+        from interlock.agent.changes.offers.requests import require_change_client
+
+        runtime = self._context.runtime
+        client = require_change_client(runtime)
+        change = client.get(caller.principal, change_id)
+        client.command_outputs.require_hand_over(caller.principal, change)
+        if not runtime.has_language_model:
+            raise NotServed(NO_MODEL_MESSAGE, hint="read it on the change's page")
+        turns: Sequence[Turn] = ()
+        with suppress(Forbidden):  # A chat thread or an incident's triage cannot be continued here.
+            turns = runtime.conversations.list_recent_turns(
+                change.conversation, caller.principal, max_turns=1
+            )
+        return Question(
+            format_hand_over_question(change.id),
+            caller.principal,
+            change.conversation if turns else generate_conversation_id(),
+            cluster=change.cluster,
+            fed_by=(caller.identity.alias,),
+            command_id=change.id,
+        )
 
     def _request_next_change(
         self, request: Request, earlier_id: str, request_change: Callable[..., tuple[Change, bool]]

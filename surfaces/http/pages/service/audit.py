@@ -58,6 +58,7 @@ _LABEL_BY_KIND = {
     "request.refused": "was refused the target of a declared request",
     "change.lose": "recorded that the outcome of a change is unknown",
     "configuration.changed": "the settings are new",
+    "output.read": "opened the output of a command",
     "evidence.read": "opened evidence",
     "evidence.refused": "was refused evidence",
     "knowledge.listed": "looked at what is indexed",
