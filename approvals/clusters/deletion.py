@@ -27,12 +27,18 @@ class DeletionAction(Action[ArgsT]):
 
     @override
     def check_effect(self, args: ArgsT, context: ActionContext, intent: WriteIntent) -> EffectStatus:
-        try:
-            live_object = self.fetch_target(args, context)
-        except NotFound:
-            return build_effect_status("verified", f"{intent.target} does not exist")
-        if live_object.uid != intent.marks["uid"]:
-            return build_effect_status("verified", f"{live_object} is another one, of uid {live_object.uid}")
-        if live_object.get_text("metadata", "deletionTimestamp"):
-            return build_effect_status("not yet", f"{live_object} is ending")
-        return build_effect_status("failed", f"{live_object} still exists")
+        return check_target_gone(context, intent)
+
+
+def check_target_gone(context: ActionContext, intent: WriteIntent) -> EffectStatus:
+    """Report whether the object with the intent's mark `uid` no longer exists."""
+    target = intent.target
+    try:
+        live_object = context.cluster.get(target.kind, target.name, target.namespace or None)
+    except NotFound:
+        return build_effect_status("verified", f"{target} does not exist")
+    if live_object.uid != intent.marks["uid"]:
+        return build_effect_status("verified", f"{live_object} is another one, of uid {live_object.uid}")
+    if live_object.get_text("metadata", "deletionTimestamp"):
+        return build_effect_status("not yet", f"{live_object} is ending")
+    return build_effect_status("failed", f"{live_object} still exists")

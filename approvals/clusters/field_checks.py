@@ -75,15 +75,20 @@ def map_images_by_container(template: JsonView) -> dict[str, str]:
     return {container.get_text("name"): container.get_text("image") for container in containers}
 
 
-def require_former_image(
-    workload: KubeObject, revision_objects: Sequence[KubeObject], container: str, image: str
-) -> None:
-    """Raise BadInput unless a kept revision has this image for the container."""
-    former_images = {
+def collect_former_images(revision_objects: Sequence[KubeObject], container: str) -> set[str]:
+    """Return the images that the kept revisions have for a container."""
+    return {
         map_images_by_container(JsonView(revision.template)).get(container, "")
         for revision in list_revisions(revision_objects)
         if revision.number
     } - {""}
+
+
+def require_former_image(
+    workload: KubeObject, revision_objects: Sequence[KubeObject], container: str, image: str
+) -> None:
+    """Raise BadInput unless a kept revision has this image for the container."""
+    former_images = collect_former_images(revision_objects, container)
     if image not in former_images:
         raise BadInput(
             f"no kept revision of {workload} has {image!r} for {container}",

@@ -160,6 +160,14 @@ class Action[ArgsT: ActionArgs](ABC):
         """Return the assessed difference in the form that is shown and signed."""
         return diff
 
+    def find_owner(self, observed: ObservedState, context: ActionContext) -> ManagedBy | None:
+        """Return the system that manages what the change writes, if one is known."""
+        return find_managing_system(context, observed.object) if self.can_be_gitops_managed else None
+
+    def removes_target(self, args: ArgsT, observed: ObservedState) -> bool:
+        """Return whether the target is gone after the write."""
+        return isinstance(self.write(args, observed), Delete | Evict)
+
     def fetch_target(self, args: ArgsT, context: ActionContext) -> KubeObject:
         """Read the target from the cluster. Raises NotFound if it does not exist."""
         target = self.resolve_target(args)
@@ -429,11 +437,11 @@ class Action[ArgsT: ActionArgs](ABC):
         self, args: ArgsT, context: ActionContext, *, allow_owned: bool
     ) -> tuple[ObservedState, ManagedBy | None]:
         observed = self._observe_target(args, context)
-        owner = find_managing_system(context, observed.object) if self.can_be_gitops_managed else None
+        owner = self.find_owner(observed, context)
         if owner and owner.system in ("argocd", "flux") and is_deployer_paused(context, observed.object):
             owner = replace(owner, reverts=False, evidence=f"{owner.evidence}; Interlock pauses it")
         reverted_fields: tuple[str, ...] = ()
-        if owner and context.edits.ownership_by_field:
+        if owner and context.edits.ownership_by_field and not self.removes_target(args, observed):
             owner, reverted_fields = narrow_owner_to_write(owner, observed.object, self.write(args, observed))
         if owner and owner.reverts and not allow_owned:
             owner = excuse_manual_sync(owner, observed.object, context, has_end=bool(args.until))
@@ -534,9 +542,9 @@ class Action[ArgsT: ActionArgs](ABC):
         self, args: ArgsT, observed: ObservedState, diff: Diff
     ) -> ObjectVersions | None:
         """Return the written object before and after, or None if the action writes no content of its own."""
-        write = self.write(args, observed)
-        if isinstance(write, Delete | Evict):
+        if self.removes_target(args, observed):
             return observed.object.raw, {}
+        write = self.write(args, observed)
         is_copy = isinstance(write, Create) and not write.has_exact_name  # a task, or the Job of a CronJob
         if is_copy or isinstance(write, CreateSilence | ExpireSilence):
             return None

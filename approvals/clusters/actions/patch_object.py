@@ -10,6 +10,7 @@ from pydantic import JsonValue
 
 from interlock.approvals.clusters.autoscaling import omit_autoscaled_fields
 from interlock.approvals.clusters.blast_radius import BlastRadius
+from interlock.approvals.clusters.deletion import check_target_gone
 from interlock.approvals.clusters.edits.action import (
     ContentEdit,
     check_written_fields,
@@ -22,7 +23,15 @@ from interlock.approvals.clusters.edits.grants import (
     reject_own_object,
     require_granted_kind,
 )
+from interlock.approvals.clusters.edits.inventory import Inventory
 from interlock.approvals.clusters.edits.readiness import READINESS_MARK, can_report_readiness
+from interlock.approvals.clusters.edits.removals import (
+    ObservedRemoval,
+    assess_new_owners,
+    assess_removal,
+    compute_removal_radius,
+    imply_deletion,
+)
 from interlock.approvals.clusters.edits.text import read_text_field
 from interlock.approvals.clusters.edits.undo import build_patch_undo
 from interlock.approvals.clusters.field_checks import get_desired_replicas
@@ -39,13 +48,14 @@ from interlock.approvals.clusters.workloads import (
 )
 from interlock.approvals.contract.context import ActionContext, ObservedState
 from interlock.approvals.contract.model import (
+    Assessment,
     EffectStatus,
     UndoRequest,
     WriteIntent,
     build_effect_status,
 )
 from interlock.approvals.contract.writes import Patch
-from interlock.core.clusters.object_diff import Object, diff_objects
+from interlock.core.clusters.object_diff import Diff, Object, diff_objects
 from interlock.core.clusters.objects import KubeObject
 from interlock.core.errors import BadInput
 from interlock.core.formats.canonical_json import Digest, compute_json_digest
@@ -56,6 +66,7 @@ class PatchObject(ContentEdit[PatchObjectArgs]):
     """Change fields of an object that `approvals.edits` allows.
 
     The dry run's difference decides the risk. The checks and rules of the named actions apply to their fields.
+    Removing the last finalizer of an object that is ending deletes it, and is rated as a deletion.
     """
 
     name = "patch-object"
@@ -80,7 +91,13 @@ class PatchObject(ContentEdit[PatchObjectArgs]):
         diff = diff_objects(live_object.raw, after)
         self.require_effect(args, diff, context)
         old_values = {change.dotted_path: change.before for change in diff.changes}
-        if args.resource in WORKLOADS:
+        observed: ObservedState
+        if _is_released(KubeObject(after)) and not _is_released(live_object):
+            if args.until or context.has_end:
+                raise BadInput(f"this deletes {live_object}, so it cannot go back", hint="leave `until` out")
+            inventory = Inventory(live_object, context)
+            observed = ObservedRemoval(live_object, read_content(live_object.raw), inventory=inventory)
+        elif args.resource in WORKLOADS:
             observed = ObservedState(live_object, old_values, list_revision_objects(context, live_object))
         elif args.resource == "configmaps":
             observed = ObservedState(live_object, read_content(live_object.raw), own_fields=old_values)
@@ -95,7 +112,26 @@ class PatchObject(ContentEdit[PatchObjectArgs]):
         return Patch(args.resource, args.namespace, args.name, list(operations), "edit")
 
     @override
+    def removes_target(self, args: PatchObjectArgs, observed: ObservedState) -> bool:
+        return isinstance(observed, ObservedRemoval)
+
+    @override
+    def assess_preview(
+        self, args: PatchObjectArgs, observed: ObservedState, diff: Diff, context: ActionContext
+    ) -> Assessment:
+        assessment = super().assess_preview(args, observed, diff, context)
+        if isinstance(observed, ObservedRemoval):
+            removal = assess_removal(args.target, observed.inventory)
+            return replace(imply_deletion(assessment, args.target, removal), is_removal_final=True)
+        after = KubeObject(apply_edit(args, observed.object.raw))
+        if adoption := assess_new_owners(args.target, observed.object, after):
+            return imply_deletion(assessment, args.target, adoption)
+        return assessment
+
+    @override
     def warnings(self, args: PatchObjectArgs, observed: ObservedState) -> tuple[str, ...]:
+        if isinstance(observed, ObservedRemoval):
+            return ("without its last finalizer the object is deleted, and its controller cleans nothing up",)
         if observed.changes_no_value:
             return ()
         warnings: list[str] = []
@@ -111,6 +147,8 @@ class PatchObject(ContentEdit[PatchObjectArgs]):
     def compute_blast_radius(
         self, args: PatchObjectArgs, observed: ObservedState, context: ActionContext
     ) -> BlastRadius:
+        if isinstance(observed, ObservedRemoval):
+            return compute_removal_radius(args.target, observed.inventory)
         changed_fields = _list_changed_workload_fields(args, observed)
         after = KubeObject(apply_edit(args, observed.object.raw))
         replicas = get_desired_replicas(after)
@@ -130,6 +168,8 @@ class PatchObject(ContentEdit[PatchObjectArgs]):
     def build_verification_marks(
         self, args: PatchObjectArgs, observed: ObservedState
     ) -> dict[str, JsonValue]:
+        if isinstance(observed, ObservedRemoval):
+            return {"rolls_out": False, "uid": observed.object.uid}
         after = apply_edit(args, observed.object.raw)
         moves_pods = not _list_changed_workload_fields(args, observed).isdisjoint(
             {"template", "replicas", "paused"}
@@ -147,6 +187,8 @@ class PatchObject(ContentEdit[PatchObjectArgs]):
     def check_effect(
         self, args: PatchObjectArgs, context: ActionContext, intent: WriteIntent
     ) -> EffectStatus:
+        if "uid" in intent.marks:
+            return check_target_gone(context, intent)
         live_object = self.fetch_target(args, context)
         autoscaled_path = JsonView(intent.marks).get_string_list("autoscaled_path")
         if _compute_content_digest(live_object, autoscaled_path) == intent.marks["content_before"]:
@@ -157,7 +199,15 @@ class PatchObject(ContentEdit[PatchObjectArgs]):
 
     @override
     def build_undo_request(self, args: PatchObjectArgs, before: ObservedState, digest: Digest) -> UndoRequest:
+        if isinstance(before, ObservedRemoval):
+            return UndoRequest(None, reason="the object was deleted with its last finalizer")
         return build_patch_undo(args, before)
+
+
+def _is_released(subject: KubeObject) -> bool:
+    """Return whether an object is ending, and no finalizer keeps it."""
+    is_ending = bool(subject.get_text("metadata", "deletionTimestamp"))
+    return is_ending and not subject.get_string_list("metadata", "finalizers")
 
 
 def _list_changed_workload_fields(args: PatchObjectArgs, observed: ObservedState) -> set[str]:

@@ -27,7 +27,8 @@ _NOT_STORED = UndoRequest(None, reason="the earlier content is masked or too lon
 _LOSS_BY_KIND = {
     "pods": "a deleted pod does not come back",
     "replicasets.apps": "its Deployment makes another, or nothing does",
-    "replicationcontrollers": "an edit cannot create one",
+    "replicationcontrollers": "its pods do not come back",
+    "namespaces": "a new namespace does not bring back what it held",
     "jobs.batch": "the Job's record and the logs of its pods are gone",
     "persistentvolumeclaims": "a new claim does not bring back the data",
 }
