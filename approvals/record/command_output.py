@@ -59,6 +59,9 @@ class CommandOutput(StrictModel):
 
 def redact_command_result(result: CommandResult, redactor: Redactor) -> CommandOutput:
     has_exited = result.end == "exit"
+    # One stream may name a secret that the other repeats without its name.
+    both_streams = (result.stdout.content + b"\n" + result.stderr.content).decode(errors="replace")
+    redactor = redactor.copy_with_known_secrets(redactor.learn_secrets(both_streams))
     return CommandOutput(
         exit_code=result.exit_code,
         stdout=_redact_stream(result.stdout, redactor, has_exited=has_exited),

@@ -124,6 +124,15 @@ PROOFS = (
     ),
     Entry(
         "proof",
+        "lab-commands",
+        "In the lab: commands in real pods, with huge or secret output, a debug container and a cut connection",
+        "evals.lab.commands",
+        arguments=("--all",),
+        written_by=A_MODEL,
+        judged_by="a program",
+    ),
+    Entry(
+        "proof",
         "lab-returns",
         "In the lab: a pause of Argo CD and a scale-up go back, through a killed executor and past a colleague's edit",
         "evals.lab.returns",

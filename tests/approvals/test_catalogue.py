@@ -41,7 +41,7 @@ def test_every_action_says_what_it_is_and_refuses_unknown_arguments(name: str) -
     assert all(field.description for field in action.args.model_fields.values())
 
 
-def test_no_action_takes_a_command_or_a_manifest() -> None:
+def test_only_exec_takes_a_command_and_no_action_takes_a_raw_request() -> None:
     forbidden = {
         "command",
         "cmd",
@@ -56,7 +56,8 @@ def test_no_action_takes_a_command_or_a_manifest() -> None:
         "url",
     }
     for action in load_all_actions().values():
-        assert not forbidden & set(action.args.model_fields), action.name
+        expected_names = {"command"} if action.name == "exec" else set()
+        assert forbidden & set(action.args.model_fields) == expected_names, action.name
 
 
 def test_an_unknown_action_is_refused_with_the_nearest() -> None:

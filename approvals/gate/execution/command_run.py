@@ -27,6 +27,7 @@ from interlock.approvals.gate.execution.preflight import ExecutionResult, Valida
 from interlock.approvals.gate.execution.recorder import NO_EVIDENCE
 from interlock.approvals.gate.execution.sender import SignedSender
 from interlock.approvals.record.command_output import OUTPUT_FIELD, CommandOutput, redact_command_result
+from interlock.core.clusters.pod_secrets import list_spellings
 from interlock.core.errors import InterlockError, StoreFailed
 from interlock.core.redaction import Redactor
 
@@ -109,6 +110,8 @@ class CommandRun:
 
     def _send_command(self, observed: ObservedState, intent: WriteIntent) -> ExecutionResult:
         result = self.sender.run_command(build_command_write(self.args, observed.object))
+        # A program may print its pod's password without a name, as it may in its log.
+        redactor = self.redactor.copy_with_known_secrets(list_spellings(observed.object.get_child("spec")))
         return _ResultWithOutput(
             changed=True,
             verified=result.exit_code == 0,
@@ -116,7 +119,7 @@ class CommandRun:
             note=_describe_end(result, self.args),
             intent=intent,
             cause="command_ran",
-            output=redact_command_result(result, self.redactor),
+            output=redact_command_result(result, redactor),
         )
 
 

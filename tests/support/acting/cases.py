@@ -190,6 +190,7 @@ ELSEWHERE = {
     "delete-object": "edits/test_real_server",
     "drain": "test_drain",
     **dict.fromkeys(("end-change", "gitops-pause", "gitops-resume", "keep-change"), "test_ends"),
+    "exec": "test_exec",
     "rerun-job": "test_rerun_job",
     "run-task": "tasks/test_run_task",
     "steps": "tasks/test_steps",

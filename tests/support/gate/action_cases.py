@@ -76,7 +76,8 @@ END_ACTIONS = ("end-change", "gitops-pause", "gitops-resume", "keep-change")
 
 
 def list_plain_actions():
-    return [name for name in load_all_actions() if name not in END_ACTIONS]
+    """`exec` needs a pod that runs, and has `tests/approvals/clusters/actions/test_exec.py`."""
+    return [name for name in load_all_actions() if name != "exec" and name not in END_ACTIONS]
 
 
 def request_page(world, forge):
