@@ -91,7 +91,7 @@ def test_the_rules_see_the_change_as_it_is() -> None:
         "action": "scale", "risk": "medium", "cluster": "prod", "environments": frozenset({"live"}),
         "namespace": "shop", "pods": 5, "automated": True, "break_glass": True, "solo": True,
         "implied_actions": (), "min_quorum": 1, "step_count": 1, "is_routine": False, "undo_quorum": 0,
-        "confined_to": (),
+        "confined_to": (), "is_open_and_harmless": False,
     }  # fmt: skip
     plain = effective_policy().build_attributes_from_proposal(PROPOSAL)
     assert (plain.pods, plain.automated, plain.break_glass, plain.solo) == (3, False, False, False)
