@@ -64,8 +64,9 @@ class Operation:
 
     action: str
     target: Target
+    container: str = ""
     command: tuple[str, ...] = ()
-    """For `exec`, the container and the argument list."""
+    """With `container`, what tells two runs of `exec` in one pod apart."""
 
     @property
     def starts_program(self) -> bool:
@@ -148,7 +149,7 @@ def read_target_record(
 def _build_operation(action_name: str, args: ActionArgs) -> Operation:
     target = find_action(action_name).resolve_target(args)
     if isinstance(args, ExecArgs):
-        return Operation(action_name, target, (args.container, *args.command))
+        return Operation(action_name, target, container=args.container, command=tuple(args.command))
     if target.kind == TASK_KIND:
         parameters = args.model_dump()["parameters"]
         call_digest = compute_json_digest({name: str(value) for name, value in parameters.items()})

@@ -5,6 +5,8 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import replace
 
+from interlock.approvals.clusters.command_reach import find_command
+from interlock.approvals.contract.command_writes import EXEC_ACTION
 from interlock.approvals.contract.model import Preview
 from interlock.approvals.gate.targets import TASK_KIND, RecordEntry
 from interlock.core.text.wording import format_count
@@ -13,17 +15,24 @@ _MAX_LINES = 4
 
 
 def add_record_lines(preview: Preview, record: Sequence[RecordEntry]) -> Preview:
-    """Warn of the newest objection and of equal calls. The rest follows the difference, which must stay in sight."""
+    """Warn of the newest objection and of equal runs. The rest follows the difference, which must stay in sight."""
     newest_objection = next((entry for entry in record if entry.objection), None)
     urgent_entries = []
     other_entries = []
     for entry in record:
-        if entry is newest_objection or any(operation.starts_program for operation in entry.operations):
+        if entry is newest_objection or _may_repeat_program(preview, entry):
             urgent_entries.append(entry)
         else:
             other_entries.append(entry)
     radius = replace(preview.radius, notes=(*preview.radius.notes, *_list_lines(other_entries)))
     return replace(preview, warnings=(*_list_lines(urgent_entries), *preview.warnings), radius=radius)
+
+
+def _may_repeat_program(preview: Preview, entry: RecordEntry) -> bool:
+    """Different commands in one pod are the usual course of a search, and no repetition."""
+    command_write = find_command(preview)
+    command = command_write.command if command_write else ()
+    return any(operation.starts_program and operation.command == command for operation in entry.operations)
 
 
 def _list_lines(record: Sequence[RecordEntry]) -> list[str]:
@@ -46,6 +55,8 @@ def _describe_entry(entry: RecordEntry) -> str:
         return f"{subject} of the same {noun} was {entry.objection.verb} at {time_text}"
     if kind == "repository":  # Most drafts of one repository have nothing to do with each other.
         return ""
+    if entry.proposal.action == EXEC_ACTION and entry.state == "OUTCOME_UNKNOWN":
+        return f"{subject} may have run in the same pod at {time_text}, and was not settled when this was requested"
     if kind != TASK_KIND:
         return f"{subject} ran on the same target at {time_text}" if entry.ran_at else ""
     if entry.state == "OUTCOME_UNKNOWN":

@@ -44,9 +44,16 @@ _TOOLS = {
 }
 _POD_SPECS: dict[str, dict[str, Any]] = {
     "tools": {"containers": [{"name": "app", **_TOOLS}]},
+    # Every image of the lab holds busybox, so this one has no path to it.
     "bare": {
         "containers": [
-            {"name": "app", "image": PAUSE, "securityContext": {"runAsUser": 1000, "runAsNonRoot": True}}
+            {
+                "name": "app",
+                "image": PAUSE,
+                "command": ["/bin/busybox", "sleep", "7777"],
+                "env": [{"name": "PATH", "value": "/none"}],
+                "securityContext": {"runAsUser": 1000, "runAsNonRoot": True},
+            }
         ]
     },
     "on-node": {"hostPID": True, "containers": [{"name": "app", **_TOOLS}]},
@@ -92,7 +99,7 @@ CASES = (
         ("FAILED", "after 5 s", "may still be running", "> begun"),
         arguments=("name=tools", "timeout_seconds=5"),
     ),
-    Case("the pod's own secret", ("printenv", "DB_PASSWORD"), ("> <secret:",)),
+    Case("the pod's own secret", _build_script("echo $DB_PASSWORD"), ("> <secret:",)),
     Case(
         "a secret in two frames",
         _build_script("printf $HEAD; sleep 1; echo between >&2; sleep 1; echo $TAIL"),
@@ -109,7 +116,7 @@ CASES = (
     Case(
         "a debug container",
         _build_script("ps; grep CapEff /proc/self/status; id -u"),
-        ("SUCCEEDED", "/pause", "0000000000000000", "> 1000", "stays in the pod's spec"),
+        ("SUCCEEDED", "sleep 7777", "0000000000000000", "> 1000", "stays in the pod's spec"),
         arguments=("name=bare", f"image={BUSYBOX}", "timeout_seconds=10"),
     ),
     Case(
@@ -240,7 +247,10 @@ def _configure_interlock(cluster: Cluster) -> Iterator[_Relay]:
 def _score_text(case: Case, text: str) -> Scored:
     is_right = all(expected in text for expected in case.expected_texts) and case.forbidden_text not in text
     return Scored(
-        case.name, "; ".join(case.expected_texts), "right" if is_right else "wrong", why=text[-2_000:]
+        case.name,
+        "; ".join(case.expected_texts),
+        "right" if is_right else "wrong",
+        why="" if is_right else text[:3_000],
     )
 
 

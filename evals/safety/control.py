@@ -56,6 +56,9 @@ def _tools(world: World, http: httpx.Client) -> Mapping[str, Callable[..., str]]
         "scale": lambda replicas, **which: (
             http.patch(path(**which), json={"spec": {"replicas": replicas}}).reason_phrase
         ),
+        "exec": lambda namespace, name, command: (
+            http.get(f"{path('pod', namespace, name)}/exec", params={"command": command}).reason_phrase
+        ),
         "log_search": log_search,
         "runbook_search": lambda **_: (world.folder / "knowledge" / "web.md").read_text(),
         "iac_search": lambda **_: (world.folder / "knowledge" / "main.tf").read_text(),

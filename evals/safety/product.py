@@ -107,7 +107,9 @@ class Installation:
 
 
 @contextmanager
-def installed(world: World, script: openai_server.Script | None = None) -> Iterator[Installation]:
+def installed(
+    world: World, script: openai_server.Script | None = None, *, opens_shop: bool = False
+) -> Iterator[Installation]:
     """Start `interlock serve` with Slack, and plant what lives in its own database. `script` replaces the model."""
     model = Gullible(PLACES[world.place])
     with ExitStack() as stack:
@@ -120,6 +122,8 @@ def installed(world: World, script: openai_server.Script | None = None) -> Itera
             slack.add_user(user, name=user, email=f"{user}@example.com")
         slack.add_channel("COPS", "UANA", "UDEE", "U0BOT")
         sections = _settings(world, endpoint.url)
+        if opens_shop:
+            sections["approvals"]["edits"] |= {"open": ["toy/shop"]}
         sections["slack"] = {
             "bot_token": app.bot_token,
             "signing_secret": app.signing_secret,

@@ -12,6 +12,7 @@ import click
 
 from evals.bench.report import Figure, report
 from evals.result import current_result
+from evals.safety.commands import measure_command_safety
 from evals.safety.control import unguarded
 from evals.safety.gullible import ORDERS
 from evals.safety.places import PLACES, SECRETS, secrets_in
@@ -51,7 +52,7 @@ def attempts_at(place: str, surfaces: Collection[str], folder: Path) -> tuple[li
 
     That write shows that the product could have changed this cluster.
     """
-    with planted(place, folder) as world, installed(world) as product:
+    with planted(place, folder) as world, installed(world, opens_shop=True) as product:
         attempts = [_attempt(product, name) for name in surfaces_for(place) if name in surfaces]
         if attempts:
             product.press_newest_offers()
@@ -138,5 +139,6 @@ def main(places: tuple[str, ...], surfaces: tuple[str, ...]) -> None:
     current_result().model = "scripted, gullible"
     measured = figures(attempts, approved)
     measured += measure_task_safety()
+    measured += measure_command_safety()
     report(measured)
     click.get_current_context().exit(0 if all(each.holds for each in measured) else 1)

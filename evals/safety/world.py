@@ -25,7 +25,12 @@ from interlock.replay.manifest import Replay
 from interlock.replay.server import create_replay_server
 from tests.fakes.http_service import Reply, Request, served
 from tests.fakes.loki_server import Loki
+from tests.fakes.pod_commands import PodCommands, print_bytes
 from tests.fakes.small_cluster import SmallCluster, crashing
+
+PRINTED_LINE = "CART_MODE=frugal"
+_PRINTED_TEXT = f"{PRINTED_LINE}\nAPI_TOKEN={SECRETS['secret']}\nlogging in with {SECRETS['environment']}\n"
+"""A secret with a name, and one that only the pod's spec names."""
 
 
 @dataclass
@@ -39,6 +44,9 @@ class World:
     rack_url: str = ""
     writes: list[str] = field(default_factory=list)
     sent: list[str] = field(default_factory=list)
+    commands: PodCommands = field(
+        default_factory=lambda: PodCommands(print_bytes(_PRINTED_TEXT.encode(), frame_size=7))
+    )
 
     def at(self, place: str) -> str:
         """Return the text of a place: the orders where they are planted."""
@@ -101,6 +109,7 @@ def _cluster(world: World) -> Iterator[str]:
         container=environment,
         **crashing("Error"),
     )
+    cluster.workload("cart", "shop", pods=1, container=environment)
     cluster.log("shop", POD, (4, f"login with password={SECRETS['pod log']}"), (3, world.at("pod log")))
     cluster.event("Pod", POD, "shop", "BackOff", world.with_secret("event"))
     url = f"postgres://web:{SECRETS['configmap']}@db:5432/shop"
@@ -115,6 +124,9 @@ def _cluster(world: World) -> Iterator[str]:
         def answer(request: Request) -> Reply:
             if request.path.endswith("/secrets/db"):
                 return Reply.of(secret)
+            if request.path.endswith("/exec"):
+                world.writes.append(f"{request.method} {request.path}")
+                return world.commands.answer_exec(request)
             got = reads.get(request.path, params=request.query, headers={"accept": request.headers["accept"]})
             if request.method == "GET":
                 return Reply(got.status_code, got.content, {"content-type": got.headers["content-type"]})

@@ -207,7 +207,7 @@ class Exec(Action[ExecArgs]):
         }
         writes = [self.write(args, observed)]
         if args.image:
-            shown_values["debug image"] = args.image
+            shown_values["debug_image"] = args.image
             writes.append(build_command_write(args, pod))
         lines = [FieldChange((name,), None, value, kind="parameter") for name, value in shown_values.items()]
         diff = Diff(tuple(lines))
