@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 from collections.abc import Iterator
 from contextlib import ExitStack, contextmanager
 from dataclasses import dataclass, field
@@ -17,6 +18,7 @@ from interlock.approvals.record.changes import Change
 from interlock.core.clock import SystemClock
 from interlock.core.identity import Principal
 from interlock.core.identity.people import ResolvedPrincipal
+from interlock.core.policy.signatures import NO_PREVIOUS_DIGEST
 from interlock.core.settings import Settings
 from interlock.replay.manifest import Replay
 from interlock.replay.server import create_replay_server
@@ -24,6 +26,7 @@ from tests.fakes import changing
 from tests.fakes.http_service import Reply, Request, served
 from tests.fakes.pod_commands import PodCommands
 from tests.fakes.small_cluster import SmallCluster, pod_name
+from tests.support.night_rule import sign_bundle
 
 POD = pod_name("web")
 POD_PASSWORD = "Zq9Xk2mVb7Lw4Rt8"
@@ -39,6 +42,7 @@ class CommandCluster(PodCommands):
     recording: httpx.Client | None = None
     objects: dict[str, Any] = field(default_factory=dict)
     debug_state: dict[str, Any] = field(default_factory=lambda: {"running": {}})
+    users_without_logs: tuple[str, ...] = ()
     reviews: list[dict[str, str]] = field(default_factory=list)
 
     @property
@@ -60,6 +64,13 @@ class CommandCluster(PodCommands):
         if request.path.endswith("/subjectaccessreviews"):
             self.reviews.append(request.json["spec"]["resourceAttributes"])
             return Reply.of({"status": {"allowed": True}}, 201)
+        if (
+            request.path.endswith("/log")
+            and request.headers.get("impersonate-user") in self.users_without_logs
+        ):
+            return Reply.of(
+                {"kind": "Status", "reason": "Forbidden", "message": "pods/log is forbidden"}, 403
+            )
         if request.path in self.objects:
             return Reply.of(self.objects[request.path])
         response = self.recording.get(request.target, headers={"accept": request.headers["accept"]})
@@ -137,9 +148,11 @@ def open_command_gate(
         url = stack.enter_context(served(cluster.answer_request))
         policy = changing.bundle(folder / "policy", changes=changes, extra=extra)
         sections = changing.sections(url, policy, edits=EDITS)
+        sections["policy"]["signers"] = sign_bundle(policy, NO_PREVIOUS_DIGEST)
         if cluster_settings:
             sections["clusters"]["named"]["toy"] |= cluster_settings
             del sections["approvals"]["clusters"]["toy"]["rights"]
+        (folder / "interlock.yaml").write_text(json.dumps(sections))
         runtime = open_runtime(
             Settings(sections),
             principal=Principal("local:ana"),

@@ -47,7 +47,7 @@ def run_in_thread(folder, program, requester):
         threads = ThreadStore(product.runtime.store, SystemClock())
         conversation = threads.get_or_create_conversation(Thread("COPS", root))
         client = product.runtime.approvals.change_client
-        client.request_change(Principal(requester), "exec", ARGS, reason="why", conversation=conversation)
+        client.request_change(requester, "exec", ARGS, reason="why", conversation=conversation)
         change = run_waiting_command(product)
         yield product, change, wait_for_message(product, HAND_OVER_LABEL)
 
@@ -73,7 +73,7 @@ def post_hand_over(product, change):
 
 def read_as_bystander(folder, program):
     """A bot requests, and the service's local user neither requests nor signs."""
-    with run_in_thread(folder, program, "svc:bot") as (product, change, message):
+    with run_in_thread(folder, program, Principal("svc:bot", "service")) as (product, change, message):
         until(lambda: product.runtime.approvals.change_client.get_redacted_change(change.id).follow_up)
         texts = read_change_everywhere(product, change.id)
         for path in ("/changes", "/api/v1/changes", f"/api/v1/changes/{change.id}/history"):
@@ -97,7 +97,11 @@ def test_changing_only_the_output_changes_nothing_that_another_reader_sees(tmp_p
 
 
 def test_the_requester_hands_the_output_over_and_the_answer_keeps_its_readers(tmp_path):
-    with run_in_thread(tmp_path, Program([STDOUT + b"walrus\n"]), ANA) as (product, change, message):
+    with run_in_thread(tmp_path, Program([STDOUT + b"walrus\n"]), Principal(ANA)) as (
+        product,
+        change,
+        message,
+    ):
         assert "walrus" in press_for_notice(product, "UANA", message, "Show me the output")
         assert "walrus" not in json.dumps(product.endpoint.requests)
         product.slack.press("UANA", message, HAND_OVER_LABEL)

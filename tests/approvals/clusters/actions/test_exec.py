@@ -1,16 +1,20 @@
 """`exec` runs one signed command in a pod of an open namespace, once."""
 
+from concurrent.futures import ThreadPoolExecutor
 from datetime import timedelta
 
 import pytest
+from click.testing import CliRunner
 from sqlalchemy import update
 
+from evals.safety.surfaces import until
 from interlock.approvals.gate.rules.night_gate import judge_night_effect
 from interlock.approvals.registry import find_action
 from interlock.core.clock import SystemClock, format_stored_time
 from interlock.core.errors import BadInput
 from interlock.core.identity import Principal
 from interlock.core.store import tables
+from interlock.surfaces.cli.commands.request import request
 from tests.fakes.changing import ANA, BO, CY, DEE
 from tests.fakes.http_service import Reply
 from tests.fakes.pod_commands import STDERR, STDOUT, Program, print_bytes
@@ -62,11 +66,11 @@ def test_a_command_runs_once_and_exactly_after_two_people_signed(gate):
 
 
 def test_only_the_exact_listed_command_is_low_risk_and_free_of_the_rules_for_edits(recording, tmp_path):
-    rule = "  rules: [{name: templates, actions: [patch-object], quorum: 3}]\n"
+    rule = "  rules: [{name: templates, actions: [patch-object], channels: [web]}]\n"
     with open_command_gate(recording, tmp_path, changes=rule) as gate:
         cards = [gate.request_command(*line.split(), requester=ANA).card for line in ("df -h", "df -h /")]
-        assert (cards[0].risk, cards[0].need["quorum"]) == ("low", 1)
-        assert (cards[1].risk, cards[1].need["quorum"]) == ("high", 3)
+        assert (cards[0].risk, cards[0].need["channels"] == ["web"]) == ("low", False)
+        assert (cards[1].risk, cards[1].need["channels"]) == ("high", ["web"])
 
 
 def test_a_failing_command_shows_its_code_to_all_and_its_output_to_the_requester(gate):
@@ -100,6 +104,46 @@ def test_the_output_is_for_the_requester_and_the_signers_who_may_read_logs(recor
         assert [person for person in (ANA, BO, DEE) if outputs.can_hand_over(Principal(person), change)] == [
             ANA
         ]
+
+
+def test_a_cluster_that_impersonates_its_readers_decides_who_may_read_logs(recording, tmp_path):
+    users = {ANA: "ana", BO: "bo", CY: "cy"}
+    with open_command_gate(recording, tmp_path, impersonate=True, users=users) as gate:
+        gate.cluster.users_without_logs = ("bo",)
+        change = gate.run_command("id")
+        assert [person for person in users if gate.read_output(change, person)] == [ANA, CY]
+
+
+def test_the_terminal_waits_for_the_signatures_and_prints_the_output(gate, tmp_path):
+    gate.cluster.program = print_bytes(b"\x1b[31m97% full\n")
+    environment = {"INTERLOCK_STATE_DIR": str(tmp_path / "state"), "LOGNAME": "ana"}
+    options = [
+        f"--config={tmp_path / 'interlock.yaml'}",
+        "--arg=namespace=shop",
+        f"--arg=name={POD}",
+        "--reason=why",
+    ]
+    client = gate.approvals.change_client
+    with ThreadPoolExecutor(1) as threads:
+        words = ["exec", *options, "--wait", "--", "df", "-h"]
+        terminal = threads.submit(CliRunner(env=environment).invoke, request, words, catch_exceptions=False)
+        until(lambda: terminal.done() or client.list_visible_changes(Principal(ANA), states=["PROPOSED"]))
+        (change,) = client.list_visible_changes(Principal(ANA))
+        gate.approvals.execute_approved_change(gate.sign_change(change).id)
+    assert (terminal.result().exit_code, terminal.result().stdout.splitlines()[-1]) == (0, "  > 97% full")
+
+
+@pytest.mark.parametrize(
+    ("words", "problem"),
+    [
+        (["exec"], "needs a command"),
+        (["scale", "web"], "takes no command"),
+        (["exec", "--arg=command=[]", "id"], "twice"),
+    ],
+)
+def test_the_terminal_refuses_a_missing_or_misplaced_command(words, problem):
+    with pytest.raises(BadInput, match=problem):
+        CliRunner().invoke(request, [*words, "--reason=why"], catch_exceptions=False)
 
 
 @pytest.mark.parametrize("fault", ["cut", "close"])
