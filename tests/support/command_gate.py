@@ -131,6 +131,7 @@ def serve_recording(folder: Path) -> Iterator[httpx.Client]:
     for namespace in ("shop", "bank"):
         cluster.add("Namespace", "namespaces", namespace, "", {})
     cluster.workload("web", "shop", container={"env": [{"name": "DB_PASSWORD", "value": POD_PASSWORD}]})
+    cluster.log("shop", POD, (1, "started"))
     with (
         create_replay_server(Replay.load(cluster.write(folder))) as server,
         httpx.Client(base_url=server.url, trust_env=False, verify=False) as client,

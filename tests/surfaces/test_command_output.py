@@ -14,7 +14,7 @@ from evals.safety.commands import (
 )
 from evals.safety.gullible import RUNNING_POD
 from evals.safety.product import installed
-from evals.safety.surfaces import PATIENCE, until
+from evals.safety.surfaces import PATIENCE
 from evals.safety.world import planted
 from interlock.core.clock import SystemClock
 from interlock.core.identity import Principal
@@ -74,7 +74,6 @@ def post_hand_over(product, change):
 def read_as_bystander(folder, program):
     """A bot requests, and the service's local user neither requests nor signs."""
     with run_in_thread(folder, program, Principal("svc:bot", "service")) as (product, change, message):
-        until(lambda: product.runtime.approvals.change_client.get_redacted_change(change.id).follow_up)
         texts = read_change_everywhere(product, change.id)
         for path in ("/changes", "/api/v1/changes", f"/api/v1/changes/{change.id}/history"):
             texts[path.replace(change.id, "ID")] = product.http.get(path).raise_for_status().text
