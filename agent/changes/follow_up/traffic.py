@@ -72,7 +72,10 @@ class TrafficReader:
             attempt_count = self._count_attempts(now - window, now)
             yield symptom.attempts_per_minute, attempt_count / (window / timedelta(minutes=1))
         elif traffic := symptom.probe.traffic:
-            yield self._read_total(traffic, self.seen_at), self._read_total(traffic, now)
+            # A number still shows the symptom for the length of its range after the requests have stopped.
+            range_start = self.seen_at - _compute_query_range(symptom.probe.query or traffic)
+            usual_rate = max(self._read_total(traffic, at) for at in (range_start, self.seen_at))
+            yield usual_rate, self._read_total(traffic, now)
         else:
             for counter in self._iter_counters(symptom.probe.query):
                 yield (
@@ -106,3 +109,9 @@ class TrafficReader:
         return read_query_total(
             self.tool_runner.call_tool, self.symptom.probe, self.symptom.cluster, query, at
         )
+
+
+def _compute_query_range(query: str) -> timedelta:
+    """Return how far back a query reads, and at least the time that a series takes to show a change."""
+    range_seconds = [sum(selector.reach.ranges) for selector in parse_promql(query).selectors]
+    return max(timedelta(seconds=max(range_seconds, default=0)), SETTLING_TIME)

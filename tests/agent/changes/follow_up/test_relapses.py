@@ -113,6 +113,23 @@ def test_a_number_that_fell_with_its_requests_dates_no_end(open_thread, pause_en
     assert change.follow_up.symptom_ended_at >= convert_to_time(pause_end)
 
 
+@pytest.mark.parametrize(
+    ("query", "later_rates", "stage"),
+    [
+        ("orders_waiting", {-40: 0}, "unknown"),
+        ("orders_waiting", {-40: 50}, "gone"),
+        ("max_over_time(orders_waiting[2m])", {-90: 2}, "unknown"),
+    ],
+)
+def test_requests_that_stopped_before_the_number_fell_confirm_no_end(open_thread, query, later_rates, stage):
+    thread = open_course(open_thread, ({}, {-900: 670, 30: 0}))
+    thread.shop.request_rates = {-9000: 100} | later_rates
+    thread.query = query
+    thread.traffic = "request_rate"
+    change = judge_restart(thread, (-10, 5, 120, 700))
+    assert list_stages(change) == ["applied", stage]
+
+
 def test_a_symptom_that_returns_after_its_alert_is_reported_once(open_thread):
     thread = open_course(open_thread, ({}, RECOVERY | {800: 670}))
     open_incident(thread, is_resolved=False)
