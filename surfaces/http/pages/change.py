@@ -81,7 +81,8 @@ def render_change_page(
     summary = replace(summarize_request(change, names), prefix="")
     title = _format_title(change, summary)
     may_change = can_still_move(change) or change.can_request_undo
-    should_follow = may_change and not (view.problem or view.is_rehearsed)
+    shows_output = view.output_text is not None  # Each reload would be audited as a reading.
+    should_follow = may_change and not (view.problem or view.is_rehearsed or shows_output)
     awaits_decision = change.state == "PROPOSED"
     deadline = (
         join_html([", until ", view.render_local_time(change.card.expires_at)]) if change.card else None
