@@ -17,6 +17,7 @@ from interlock.approvals.contract.command_writes import EXEC_ACTION
 from interlock.approvals.record.card import Card
 from interlock.approvals.record.card_findings import format_finding, merge_equal_findings
 from interlock.approvals.record.changes import HIDDEN_REASON_NOTICE, Change
+from interlock.approvals.record.request_phrases import describe_applied_objects
 from interlock.approvals.record.titles import describe_place, format_title, quote_earlier_request
 from interlock.approvals.sequences.request_steps import list_request_steps
 from interlock.approvals.tasks.rollback_phrase import describe_release_rollback
@@ -24,7 +25,12 @@ from interlock.core.assessment.model import ChangeFinding
 from interlock.core.formats.json_view import JsonView
 from interlock.core.identity.display_names import DisplayNames
 from interlock.core.text.excerpts import shorten_middle
-from interlock.core.text.wording import format_count, format_name_list, shorten_with_ellipsis
+from interlock.core.text.wording import (
+    format_count,
+    format_name_list,
+    join_first_names,
+    shorten_with_ellipsis,
+)
 from interlock.surfaces.change_differences import Difference, drop_repeated_names, word_card_differences
 from interlock.surfaces.change_listing import (
     format_rendered_difference,
@@ -354,11 +360,26 @@ def describe_requested_action(change: Change) -> str:
         return _describe_steps(change) or "run several steps"
     if change.action == EXEC_ACTION:
         return format_title(change)
+    if change.action == "apply":
+        return _describe_apply(change)
     name = _name_target(change)
     if change.action in _PHRASE_BY_ACTION:
         return _format_phrase(change.action, JsonView(change.args), name)
     title = change.card.title if change.card else change.action
     return f"{title[:1].lower()}{title[1:]}: {name}"
+
+
+def _describe_apply(change: Change) -> str:
+    """The card is sealed, and knows what becomes of each object."""
+    if change.card is None or not change.card.objects:
+        return describe_applied_objects(change.args)
+    subjects_by_operation: dict[str, list[str]] = {}
+    for object_diff in change.card.objects:
+        subject = object_diff.subject.replace(f" {change.namespace}/", " ")
+        subjects_by_operation.setdefault(object_diff.operation, []).append(subject)
+    return "; ".join(
+        f"{operation} {join_first_names(subjects)}" for operation, subjects in subjects_by_operation.items()
+    )
 
 
 def _name_target(change: Change) -> str:

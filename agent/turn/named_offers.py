@@ -27,6 +27,7 @@ from interlock.approvals.pull_requests.action import PullRequestAction
 from interlock.approvals.record.changes import list_shown_namespaces
 from interlock.approvals.record.request_phrases import describe_change_request
 from interlock.approvals.registry import find_action
+from interlock.approvals.sequences.arguments import APPLY_ACTION
 from interlock.approvals.sequences.request_steps import list_request_steps
 from interlock.core.errors import BadInput
 from interlock.core.text.wording import capitalize_sentence
@@ -86,12 +87,17 @@ class OfferChange(TypedTool[RequestArgs, FixReport]):
         """Only the approvals side can try a pull request, or a change of what the asker may not read."""
         action = find_action(name)
         args = self._requester.change_client.complete_end_args(self._requester.principal, name, args)
-        target = action.resolve_target(action.parse_args(args))
+        typed_args = action.parse_args(args)
+        target = action.resolve_target(typed_args)
+        if name == APPLY_ACTION:  # Only its objects tell its namespaces.
+            args = typed_args.model_dump(mode="json", exclude_unset=True)
         policy = self._requester.runtime.policy
         namespaces = list_shown_namespaces(name, target.namespace, args)
         is_reader = can_read_namespaces(policy, self._requester.principal, target.cluster, namespaces)
         if isinstance(action, PullRequestAction) or not is_reader:
             return FixReport(action=name, args=args)
+        if name == APPLY_ACTION:
+            return self._fix_tool.check_steps([FixStep(action=name, args=args)], target.cluster, context)
         end = {"until": args["until"]} if args.get("until") else {}
         steps = [
             FixStep(action=step_action, args={**step_args, **end})

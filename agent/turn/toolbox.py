@@ -15,6 +15,7 @@ from interlock.agent.turn.inquiry import Inquiry
 from interlock.agent.turn.named_offers import build_change_offer_tool, withdraw_corrected_requests
 from interlock.agent.turn.reads import TurnReads
 from interlock.agent.turn.services import TurnServices
+from interlock.approvals.client.change_readers import can_read_namespaces
 from interlock.approvals.settings import ApprovalsSettings
 from interlock.core.clock import SystemClock
 from interlock.core.store.typed_values import TypedValueStore
@@ -26,7 +27,10 @@ def build_change_tools(
     runtime: TurnServices, inquiry: Inquiry, requester: ChangeRequester
 ) -> dict[str, Tool[Any]]:
     settings = runtime.settings.get_section(ApprovalsSettings)
-    catalogue = describe_enabled_actions(settings)
+    catalogue = describe_enabled_actions(
+        settings,
+        lambda cluster, namespace: can_read_namespaces(runtime.policy, inquiry.asker, cluster, [namespace]),
+    )
     ownership = GitOwnershipChecker(runtime, requester.change_client)
     fix_tool = build_fix_tool(ownership, inquiry.asker)
     change_tool = build_change_offer_tool(requester, catalogue, fix_tool)

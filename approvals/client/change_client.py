@@ -76,6 +76,7 @@ from interlock.approvals.gate.rules.ends import (
     require_possible_end,
     resolve_end_time,
 )
+from interlock.approvals.gate.rules.manifest_resolution import resolve_manifest_steps
 from interlock.approvals.gate.rules.quorum_terms import add_quorum_terms
 from interlock.approvals.gate.rules.recent_bounds import add_recent_changes
 from interlock.approvals.gate.rules.source_readers import (
@@ -384,6 +385,7 @@ class ChangeClient(ChangeViewer):
         typed_args, target_sources = self._add_seen_target(principal, typed_args)
         context = context.apply_switches(effective_policy.changes)
         allow_owned = self.can_bypass_gitops(target.cluster)
+        typed_args = resolve_manifest_steps(known_action, typed_args, context, self._change_store)
         cancelled_fields = list_cancelled_fields(
             known_action, typed_args, context, self._change_store, signer=None
         )

@@ -51,14 +51,21 @@ class _Neighbours(LiveObjects):
 
 
 def assess_written_objects(
-    versions: Sequence[ObjectVersions], context: ActionContext, revision_objects: Sequence[KubeObject] = ()
+    versions: Sequence[ObjectVersions],
+    context: ActionContext,
+    revision_objects: Sequence[Sequence[KubeObject]] = (),
 ) -> WriteFindings:
-    """Assess the writes as one change. Raises Unreachable if the cluster does not answer."""
+    """Assess the writes as one change. Raises Unreachable if the cluster does not answer.
+
+    `revision_objects` has the kept revisions of each written object, in the order of `versions`.
+    """
     needs_neighbours = any(_can_affect_neighbours(*pair) for pair in versions)
     neighbours = _Neighbours(context.cluster_reader if needs_neighbours else None)
     findings = _list_findings(versions, neighbours)
     if any(finding.is_harm and finding.rule in _RESTORABLE_RULES for finding in findings):
-        former_identities = _collect_former_effects(versions, revision_objects)
+        former_identities: set[str] = set()
+        for (before, _), revisions in zip(versions, revision_objects, strict=False):
+            former_identities |= _collect_former_effects(before, revisions)
         findings = sort_findings(
             finding.model_copy(update={"level": "note"}) if finding.identity in former_identities else finding
             for finding in findings
@@ -101,11 +108,8 @@ def _can_affect_neighbours(before: Object, after: Object) -> bool:
     return any("annotations" not in change.path for change in diff_objects(before, after).changes)
 
 
-def _collect_former_effects(
-    versions: Sequence[ObjectVersions], revision_objects: Sequence[KubeObject]
-) -> set[str]:
+def _collect_former_effects(before: Object, revision_objects: Sequence[KubeObject]) -> set[str]:
     """Return the identities of the restorable findings that a rollback to a kept revision has."""
-    before, _ = versions[0]
     spec = KubeObject(before).get_child("spec").raw
     identities: set[str] = set()
     for revision in list_revisions(revision_objects):

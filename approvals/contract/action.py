@@ -507,7 +507,8 @@ class Action[ArgsT: ActionArgs](ABC):
         write_findings = WriteFindings()
         bounds = []
         if versions := self._find_object_versions(args, observed, diff):
-            write_findings = assess_written_objects([versions], context, observed.related_objects)
+            if not context.defers_findings:
+                write_findings = assess_written_objects([versions], context, [observed.related_objects])
             assessment = self.rate_findings(add_findings(assessment, write_findings.findings))
             assessment = replace(assessment, has_gaps=assessment.has_gaps or bool(write_findings.warnings))
             warnings += write_findings.warnings

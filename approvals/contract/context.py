@@ -79,6 +79,8 @@ class ActionContext:
     """The resource, namespace and name of each object that this change pauses, or whose pause it ends within."""
     has_end: bool = False
     """Whether the steps go back by themselves. A lone action has its end in its arguments."""
+    defers_findings: bool = False
+    """Whether the objects of all steps are assessed together, so that a step leaves that out."""
     own_writes: OwnWrites | None = None
     """None on the chat side, which only predicts a change."""
     objects_with_ends: frozenset[tuple[str, str, str]] = frozenset()

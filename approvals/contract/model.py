@@ -242,6 +242,9 @@ class Preview:
     """The objects that a task is known to write."""
     step_uids: tuple[str, ...] = ()
     """Of several steps, the uids of their targets. Their combined preconditions name none."""
+    step_previews: tuple[Preview, ...] = field(default=(), repr=False)
+    lacks_dry_run: bool = False
+    """Whether the server could not try this creation, because it needs an object that the same change creates."""
 
     @property
     def net_versions(self) -> list[ObjectVersions]:

@@ -5,7 +5,7 @@ Verification changes nothing.
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Iterator, Sequence
 from contextlib import suppress
 from dataclasses import replace
 from datetime import datetime, timedelta
@@ -47,39 +47,85 @@ def verify_change_effect(
     denies the read is polled again until then. The action's pods must stay up for `stable_for`; that time
     does not count towards `timeout`. `report_deadline` gets the end of the current `timeout`, whenever it moves.
     """
+    statuses = iter_effect_statuses(
+        action, args, context, intent, timeout=timeout, stable_for=stable_for, report_deadline=report_deadline
+    )
+    _, status = next(iter_final_statuses([statuses], wait))
+    return status
+
+
+def iter_final_statuses(
+    watches: Sequence[Iterator[EffectStatus]], wait: Wait
+) -> Iterator[tuple[int, EffectStatus]]:
+    """Poll several effects side by side, and yield the index and the status of each as soon as it is final.
+
+    If `wait` signals a stop, the remaining ones are yielded as "not yet".
+    """
+    open_watches = dict(enumerate(watches))
+    poll_seconds = _FIRST_POLL_SECONDS
+    while open_watches:
+        open_statuses = {}
+        for index, watch in list(open_watches.items()):
+            status = next(watch)
+            if status.state == "not yet":
+                open_statuses[index] = status
+            else:
+                del open_watches[index]
+                yield index, status
+        if open_watches and wait(poll_seconds):
+            yield from open_statuses.items()
+            return
+        poll_seconds = min(poll_seconds * 2, _MAX_POLL_SECONDS)
+
+
+def iter_effect_statuses(
+    action: Action[ArgsT],
+    args: ArgsT,
+    context: ActionContext,
+    intent: WriteIntent,
+    *,
+    timeout: timedelta,
+    stable_for: timedelta,
+    report_deadline: Callable[[datetime], None],
+) -> Iterator[EffectStatus]:
+    """Read the effect once for each status, until one is final. `verify_change_effect` explains the arguments."""
     undo_request = None
     with suppress(InterlockError):
         undo_request = action.find_undo_after_write(args, context, intent)
     window = StabilityWindow(stable_for, required_ready=get_required_ready_count(intent))
-    status = _poll_until_final_status(
+    statuses = _iter_statuses_until_timeout(
         lambda: _check_effect_once(action, args, context, intent, window),
         context,
         window,
         timeout=timeout,
-        wait=wait,
         report_deadline=report_deadline,
     )
-    if status.state == "failed" and not status.not_working:
-        with suppress(InterlockError):
-            status = add_unready_pods_to_failure(status, action.list_pods_to_monitor(args, context, intent))
-    return replace(status, inverse=status.inverse or undo_request)
+    for status in statuses:
+        explained_status = status
+        if status.state == "failed" and not status.not_working:
+            with suppress(InterlockError):
+                explained_status = add_unready_pods_to_failure(
+                    status, action.list_pods_to_monitor(args, context, intent)
+                )
+        yield replace(explained_status, inverse=status.inverse or undo_request)
 
 
-def _poll_until_final_status(
+def _iter_statuses_until_timeout(
     read_status: Callable[[], EffectStatus],
     context: ActionContext,
     window: StabilityWindow,
     *,
     timeout: timedelta,
-    wait: Wait,
     report_deadline: Callable[[datetime], None],
-) -> EffectStatus:
-    last_progress_at, best_progress, poll_seconds = context.clock.now(), None, _FIRST_POLL_SECONDS
+) -> Iterator[EffectStatus]:
+    last_progress_at = context.clock.now()
+    best_progress = None
     reported_deadline = None
     while True:
         status = read_status()
         if status.state != "not yet":
-            return status
+            yield status
+            return
         now, progress = context.clock.now(), status.progress
         if progress is not None and (best_progress is None or progress > best_progress):
             last_progress_at, best_progress = last_progress_at if best_progress is None else now, progress
@@ -87,16 +133,15 @@ def _poll_until_final_status(
         waiting_since = max(last_progress_at, window.first_window_end or last_progress_at)
         if now >= waiting_since + effective_timeout:
             timeout_prefix = Untrusted(f"not after {effective_timeout.total_seconds():.0f} s: ")
-            return EffectStatus("failed", timeout_prefix + status.evidence)
+            yield EffectStatus("failed", timeout_prefix + status.evidence)
+            return
         # A controller is busy in one poll and idle in the next. So the longer timeout is told in parts.
         elapsed_timeouts = (now - waiting_since) // timeout if now > waiting_since else 0
         deadline = waiting_since + timeout * (elapsed_timeouts + 1)
         if deadline != reported_deadline:
             report_deadline(deadline)
             reported_deadline = deadline
-        if wait(poll_seconds):
-            return status
-        poll_seconds = min(poll_seconds * 2, _MAX_POLL_SECONDS)
+        yield status
 
 
 def _check_effect_once(

@@ -15,7 +15,7 @@ from interlock.approvals.gate.store import ChangeStore
 from interlock.approvals.gate.targets import Operation, read_target_record
 from interlock.approvals.record.card import parse_stored_card
 from interlock.approvals.record.written_paths import list_written_back_paths, omit_differences
-from interlock.approvals.sequences.arguments import MAX_STEPS
+from interlock.approvals.sequences.manifests import MAX_OBJECTS
 from interlock.core.clusters.object_diff import PROPOSAL_ANNOTATION
 from interlock.core.clusters.objects import KubeObject
 from interlock.core.errors import NotFound, PolicyDenied
@@ -84,6 +84,6 @@ class StoredOwnWrites:
         query = select(execution.c.digest).where(execution.c.cluster == cluster)
         with self.change_store.store.read() as connection:
             digests = connection.scalars(query.order_by(execution.c.at.desc())).all()
-        numbers = range(1, MAX_STEPS + 1)
+        numbers = range(1, MAX_OBJECTS + 1)
         step_stamps = (compute_step_stamp(digest, number) for digest in digests for number in numbers)
         return stamp in digests or any(step_stamp == stamp for step_stamp in step_stamps)

@@ -708,6 +708,6 @@ def _count_steps(document: bytes | None, digest: str, counted: CountedChanges) -
         proposal = parse_and_verify_proposal(document or b"", digest)
     except PolicyDenied:
         return 1  # An execution still counts after its proposal was removed or altered.
-    if counted not in ("all", "confined" if proposal.confined_to else "others"):
+    if counted.group not in ("all", "confined" if proposal.confined_to else "others"):
         return 0
-    return proposal.step_count if proposal.is_capped else 0
+    return counted.count_steps(proposal.action, proposal.step_count) if proposal.is_capped else 0

@@ -24,10 +24,11 @@ from interlock.approvals.record.card_findings import (
     merge_equal_findings,
     redact_findings,
 )
-from interlock.approvals.record.differences import CardDifference, format_difference_lines
+from interlock.approvals.record.differences import CardDifference, ObjectDiff, format_difference_lines
 from interlock.approvals.record.earlier_rows import add_typed_card_fields
 from interlock.approvals.record.masked_diff import list_card_differences
-from interlock.approvals.sequences.arguments import SequenceArgs, parse_steps
+from interlock.approvals.record.object_diffs import build_object_diffs
+from interlock.approvals.sequences.arguments import ApplyArgs, SequenceArgs, parse_steps
 from interlock.core.assessment.model import ChangeFinding
 from interlock.core.clock import format_stored_time, parse_time
 from interlock.core.clusters.object_diff import escape_invisible_chars
@@ -93,6 +94,10 @@ class Card:
     """Whether `owner` only says that the cluster names no tool, and that no code was searched."""
     quorum_without_night: str = ""
     """If `quorum` offers the night rule, the rule that is left once a second requester joins."""
+    objects: tuple[ObjectDiff, ...] = ()
+    """What people read of an `apply`, in place of `differences`."""
+    unchanged_objects: tuple[str, ...] = ()
+    """The objects of an `apply` that are already as asked, and are not written."""
 
     @property
     def diff(self) -> tuple[str, ...]:
@@ -106,6 +111,20 @@ class Card:
     def steps(self) -> tuple[str, ...]:
         """The lines of `diff` that start a step."""
         return tuple(difference.text for difference in self.differences if difference.kind == "heading")
+
+    @property
+    def unchanged_sentence(self) -> str:
+        if not self.unchanged_objects:
+            return ""
+        count = format_count(len(self.unchanged_objects), "object")
+        return f"{count} already as asked, and not written: {join_first_names(self.unchanged_objects, 5)}"
+
+    def format_change_lines(self) -> tuple[str, ...]:
+        """Return what changes, as people read it."""
+        if not self.objects:
+            return self.diff
+        lines = (line for object_diff in self.objects for line in object_diff.format_lines())
+        return (*lines, *filter(None, [self.unchanged_sentence]))
 
     @property
     def end_sentence(self) -> str:
@@ -155,14 +174,23 @@ class Card:
         document: dict[str, JsonValue] = {
             key: list(field_value) if isinstance(field_value, tuple) else field_value
             for key, field_value in vars(self).items()
-            if key not in ("preview", "findings", *_STORED_ONLY_KEYS)
+            if key not in ("preview", "findings", "objects", *_STORED_ONLY_KEYS)
         }
         document["need"] = deepcopy(dict(self.need))
-        for key in ("related", "owner_groups", "ended_namespaces", "ends_at", "ends_after"):
+        for key in (
+            "related",
+            "owner_groups",
+            "ended_namespaces",
+            "ends_at",
+            "ends_after",
+            "unchanged_objects",
+        ):
             if not document[key]:
                 del document[key]
         if self.findings:
             document["findings"] = [finding.model_dump(mode="json") for finding in self.findings]
+        if self.objects:
+            document["objects"] = [object_diff.model_dump(mode="json") for object_diff in self.objects]
         if self.preview:
             document["preview"] = self.preview.model_dump(mode="json")
         return document
@@ -182,7 +210,7 @@ class Card:
         sections = {
             "arguments": self.args,
             **_build_preview_sections(self.preview or ChangePreview()),
-            "changes": self.diff,
+            "changes": self.format_change_lines(),
             "ends": (self.end_sentence, *self.return_diff) if self.end_sentence else (),
             "unchanged, but related": self.related,
             "touches": self.radius,
@@ -234,12 +262,19 @@ def build_approval_card(
     radius_lines = _describe_blast_radius(preview.radius)
     dependants = preview.radius.dependants
     unread_lines = {_describe_dependant(entry) for entry in dependants if entry.relation == UNREAD_RELATION}
+    objects: tuple[ObjectDiff, ...] = ()
+    unchanged_objects: tuple[str, ...] = ()
+    if isinstance(args, ApplyArgs):
+        objects = build_object_diffs(parse_steps(args), preview.step_previews, redactor)
+        unchanged_objects = tuple(redact_text(str(name)) for name in args.unchanged)
     return Card(
+        objects=objects,
+        unchanged_objects=unchanged_objects,
         title=action.title,
         target=redact_text(str(preview.target)),
         risk=proposal.risk,
         args=tuple(map(redact_text, _list_argument_lines(action, args))),
-        differences=list_card_differences(preview.diff, redactor),
+        differences=list_card_differences(preview.diff, redactor, is_complete=bool(objects)),
         radius=tuple(map(redact_text, radius_lines)),
         unread_radius_indexes=tuple(index for index, line in enumerate(radius_lines) if line in unread_lines),
         is_manager_unchecked=preview.owner is None and bool(preview.ownership_caveat),
@@ -279,6 +314,8 @@ def _describe_undo(action: Action[ArgsT], args: ArgsT, preview: Preview) -> str:
 
 def _list_argument_lines(action: Action[ArgsT], args: ArgsT) -> list[str]:
     lines = _format_arguments(args.model_dump(mode="json", exclude=set(action.previewed_args)))
+    if isinstance(args, ApplyArgs):
+        return lines  # Its diffs show every field.
     for step in parse_steps(args) if isinstance(args, SequenceArgs) else ():
         step_arguments = step.args.model_dump(mode="json", exclude={"cluster", "namespace", "name"})
         lines += [f"step {step.number}, {line}" for line in _format_arguments(step_arguments)]

@@ -222,7 +222,7 @@ class Change:
 
     def format_outcome_lines(self) -> list[str]:
         """Return what a short message must show: a failure, a task's output, or the result of each step."""
-        if self.outcome and (self.state == "FAILED" or self.action in ("run-task", "steps")):
+        if self.outcome and (self.state == "FAILED" or self.action in ("run-task", "steps", "apply")):
             texts = self.outcome.format_lines(with_undo=not self.is_undo_outdated)
             return [line for text in texts for line in text.splitlines()]
         return []
@@ -330,6 +330,11 @@ def list_shown_namespaces(
     request = JsonView({"action": action, "args": dict(args)})
     steps = request.get_children("args", "steps")
     namespaces = [step.get_text("args", "namespace") for step in steps]
+    if action == "apply":
+        edits = [JsonView(step_args) for _, step_args in list_request_steps(action, args)]
+        namespaces += [
+            edit.get_text("namespace") or edit.get_text("name") for edit in edits
+        ]  # A Namespace is itself.
     namespaces += request.get_string_list("args", "namespaces")  # Those of a change that it ends or keeps.
     for step in (request, *steps):
         if matchers := step.get_children("args", "matchers"):

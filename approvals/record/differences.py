@@ -3,10 +3,13 @@
 from __future__ import annotations
 
 from collections.abc import Iterable
+from itertools import batched
 from typing import Literal
 
 from interlock.core.clusters.object_diff import FieldKind, format_diff_line
 from interlock.core.strict_model import StrictModel
+
+_LINE_WIDTH = 74
 
 
 class CardDifference(StrictModel):
@@ -31,6 +34,28 @@ class CardDifference(StrictModel):
     @property
     def line(self) -> str:
         return format_diff_line(self.path, self.old, self.new) if self.is_field else self.text
+
+
+class ObjectDiff(StrictModel):
+    """The redacted YAML diff of one object of an `apply`. Each line starts with `+`, `-` or a space."""
+
+    subject: str
+    operation: Literal["create", "change", "delete"]
+    lines: tuple[str, ...]
+    is_previewed: bool = True
+
+    @property
+    def heading(self) -> str:
+        mark = "" if self.is_previewed else " (not previewed: it needs an object that this change creates)"
+        return f"{self.operation} {self.subject}{mark}"
+
+    def format_lines(self) -> list[str]:
+        """A long line is broken here, because the rest of one that a terminal wraps could pass for our own."""
+        lines = [self.heading]
+        for line in self.lines:
+            first_part, *other_parts = ("".join(part) for part in batched(line, _LINE_WIDTH, strict=False))
+            lines += [f"  {first_part}", *(f"  {line[0]}>{part}" for part in other_parts)]
+        return lines
 
 
 def format_difference_lines(differences: Iterable[CardDifference]) -> tuple[str, ...]:

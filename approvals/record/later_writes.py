@@ -24,6 +24,7 @@ from interlock.approvals.record.end_links import find_row, list_keepers
 from interlock.approvals.record.undo_links import list_undo_chain
 from interlock.approvals.record.written_paths import list_written_back_paths, omit_differences
 from interlock.approvals.registry import find_action
+from interlock.approvals.sequences.arguments import APPLY_ACTION
 from interlock.approvals.sequences.request_steps import list_request_steps
 from interlock.core.clusters.object_diff import escape_invisible_chars
 from interlock.core.errors import InterlockError
@@ -200,8 +201,10 @@ def _collect_returned_fields(
 
 def _list_step_targets(row: ChangeRow) -> list[Target]:
     request = parse_stored_request(row.request)
+    # Only the proposal of an apply has its steps, in their order.
+    request_args = row.load_proposal().args if request.action == APPLY_ACTION else request.args
     targets = []
-    for action_name, args in list_request_steps(request.action, request.args):
+    for action_name, args in list_request_steps(request.action, request_args):
         action = find_action(action_name)
         targets.append(action.resolve_target(action.parse_args({**args, "cluster": row.cluster})))
     return targets

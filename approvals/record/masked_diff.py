@@ -58,9 +58,12 @@ def mask_secrets_in_diff(diff: Diff, redactor: Redactor) -> Diff:
     return Diff(tuple(map(mask_field_change, diff.changes)))
 
 
-def list_card_differences(diff: Diff, redactor: Redactor) -> tuple[CardDifference, ...]:
+def list_card_differences(
+    diff: Diff, redactor: Redactor, *, is_complete: bool = False
+) -> tuple[CardDifference, ...]:
     """Return the redacted differences, as many as a card shows. A deletion is followed by what it deletes."""
-    masked_changes = mask_secrets_in_diff(Diff(diff.changes[:_MAX_CHANGES]), redactor).changes
+    limit = len(diff.changes) if is_complete else _MAX_CHANGES
+    masked_changes = mask_secrets_in_diff(Diff(diff.changes[:limit]), redactor).changes
     differences: list[CardDifference] = []
     for step, step_changes in groupby(masked_changes, key=lambda change: change.step):
         step_diff = Diff(tuple(step_changes))
@@ -68,7 +71,7 @@ def list_card_differences(diff: Diff, redactor: Redactor) -> tuple[CardDifferenc
         for change in step_diff.changes:
             if change.deleted_object:
                 differences += _list_deleted_content(change.deleted_object, step, redactor)
-    if omitted_changes := diff.changes[_MAX_CHANGES:]:
+    if omitted_changes := diff.changes[limit:]:
         remark = f"({len(omitted_changes)} more lines: the proposal's digest covers them)"
         differences.append(CardDifference(kind="remark", text=remark))
     return tuple(differences)

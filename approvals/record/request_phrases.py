@@ -12,6 +12,7 @@ from interlock.approvals.contract.command_writes import EXEC_ACTION
 from interlock.approvals.sequences.request_steps import list_request_steps
 from interlock.approvals.tasks.rollback_phrase import describe_release_rollback
 from interlock.core.formats.json_view import JsonView
+from interlock.core.text.wording import join_first_names
 
 PULL_REQUEST, PULL_REQUEST_UNDO = "pull-request", "pull-request-undo"
 PULL_REQUEST_DRAFT = "pull-request-draft"
@@ -49,6 +50,7 @@ PHRASE_WORDING = " ".join(
         "for another until again in Git, then at least and at most, the limit and request none",
         "the Helm release to its previous revision",
         "in the container of the pod with the tools of",
+        "apply a manifest, take back and more",
     ]
 )
 """The words that a phrase adds to those of a stored request."""
@@ -66,6 +68,8 @@ def describe_change_request(action: str, args: Mapping[str, JsonValue]) -> str:
     name = direct_args.get_text("name")
     if action == "steps":
         return _describe_steps(args)
+    if action == "apply":
+        return describe_applied_objects(args)
     if action == "run-task":
         return describe_release_rollback(direct_args) or _describe_task(direct_args)
     if action == EXEC_ACTION:
@@ -116,6 +120,13 @@ def _describe_steps(args: Mapping[str, JsonValue]) -> str:
         describe_change_request(*step) + ("" if has_one_place or not namespace else f" in {namespace}")
         for step, namespace in zip(steps, namespaces, strict=True)
     )
+
+
+def describe_applied_objects(args: Mapping[str, JsonValue]) -> str:
+    """Return a phrase such as `apply Deployment web, Service web and 3 more`."""
+    edits = [JsonView(step_args) for _, step_args in list_request_steps("apply", args)]
+    names = join_first_names([f"{edit.get_text('kind')} {edit.get_text('name')}" for edit in edits])
+    return f"take back {names}" if args.get("steps") else f"apply {names or 'a manifest'}"
 
 
 def describe_matcher(matcher: JsonView) -> str:

@@ -24,6 +24,7 @@ from interlock.approvals.contract.model import Target
 from interlock.approvals.contract.steps import StepsAction
 from interlock.approvals.registry import find_action
 from interlock.approvals.sequences.arguments import (
+    APPLY_ACTION,
     MAX_STEPS,
     SEQUENCE_ACTION,
     SequenceArgs,
@@ -102,7 +103,7 @@ def _list_completed_requests(
     action: str, args: Mapping[str, JsonValue], context: ActionContext
 ) -> list[StepRequest]:
     known_action = find_action(action)
-    if isinstance(known_action, StepsAction):
+    if isinstance(known_action, StepsAction) or action == APPLY_ACTION:
         return []
     typed_args = known_action.parse_args(args)
     if isinstance(typed_args, SequenceArgs):

@@ -6,7 +6,7 @@ checks, and becomes an implied action of the proposal. Guarantee: the strictest 
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
 from typing import cast
 
@@ -24,18 +24,21 @@ from interlock.approvals.contract.model import (
 )
 from interlock.approvals.contract.writers import Previewer
 from interlock.approvals.sequences.arguments import (
+    ApplyArgs,
     SequenceArgs,
     SequenceStep,
-    add_paused_deployers,
-    name_step_in_errors,
+    build_step_context,
+    name_in_errors,
     parse_steps,
 )
 from interlock.approvals.sequences.simulation import CumulativePreviewer, SimulatedCluster
 from interlock.core.assessment.model import ChangeFinding, sort_findings
 from interlock.core.clusters.object_diff import Diff
+from interlock.core.clusters.objects import KubeObject, build_ref
 from interlock.core.errors import BadInput, PolicyDenied
 from interlock.core.formats.canonical_json import compute_json_digest
 from interlock.core.policy.change_rules import ImpliedAction
+from interlock.core.text.wording import join_first_names
 
 MAX_CHANGED_FIELDS = 150
 """A card shows 200 lines, and no step may fall off its end."""
@@ -56,6 +59,7 @@ class StepPreview:
 
     step: SequenceStep
     preview: Preview
+    revision_objects: tuple[KubeObject, ...] = ()
 
     @property
     def is_high_risk(self) -> bool:
@@ -64,11 +68,11 @@ class StepPreview:
 
 def observe_steps(args: SequenceArgs, context: ActionContext) -> ObservedSequence:
     """Read the state of every step, without a dry run."""
-    _require_steps_enabled(context)
-    cluster = SimulatedCluster(add_paused_deployers(context, args))
+    _require_steps_enabled(args, context)
+    cluster = SimulatedCluster(build_step_context(context, args))
     observations = []
     for step in parse_steps(args):
-        with name_step_in_errors(step.number):
+        with name_in_errors(step.label):
             observed = step.action.read_current_state(step.args, cluster.context)
             cluster.record_write(step.action.write(step.args, observed), observed.object.raw)
         observations.append((step, observed))
@@ -79,12 +83,13 @@ def preview_steps(
     args: SequenceArgs, context: ActionContext, previewer: Previewer | None, *, allow_owned: bool
 ) -> list[StepPreview]:
     """Preview each step on the result of the earlier ones. Without a previewer, predict them locally."""
-    _require_steps_enabled(context)
-    cluster = SimulatedCluster(add_paused_deployers(context, args))
-    dry_runs = CumulativePreviewer(previewer, cluster) if previewer else None
+    _require_steps_enabled(args, context)
+    cluster = SimulatedCluster(build_step_context(context, args))
+    is_apply = isinstance(args, ApplyArgs)
+    dry_runs = CumulativePreviewer(previewer, cluster, may_skip_creations=is_apply) if previewer else None
     previews = []
     for step in parse_steps(args):
-        with name_step_in_errors(step.number):
+        with name_in_errors(step.label):
             observed = step.action.read_current_state(step.args, cluster.context)
             write = step.action.write(step.args, observed)
             if dry_runs is None:
@@ -96,7 +101,12 @@ def preview_steps(
                     step.args, cluster.context, cast("Previewer", dry_runs), allow_owned=allow_owned
                 )
                 cluster.record_write(write, observed.object.raw, dry_runs.patch_result)
-        previews.append(StepPreview(step, preview))
+                target = step.target
+                if (target.kind, target.namespace, target.name) in dry_runs.skipped_keys:
+                    preview = replace(preview, lacks_dry_run=True)
+        previews.append(StepPreview(step, preview, observed.related_objects))
+    if is_apply:
+        return _add_joint_findings(previews, context)
     previews = _mark_passing_findings(previews, context)
     if versions := cluster.list_rewritten_objects():
         # Small steps on one object can add up to a harm that none of them has.
@@ -139,7 +149,8 @@ def combine_previews(target: Target, previews: Sequence[StepPreview]) -> Preview
         for entry in previews
         for change in entry.preview.diff.changes
     ]
-    if len(changes) > MAX_CHANGED_FIELDS:
+    # The card of an apply shows every object, and its manifest has a size limit of its own.
+    if len(changes) > MAX_CHANGED_FIELDS and not previews[0].step.is_named_by_object:
         raise BadInput(
             f"the steps change {len(changes)} fields, and one approval covers at most {MAX_CHANGED_FIELDS}",
             hint="split them into several requests",
@@ -154,7 +165,7 @@ def combine_previews(target: Target, previews: Sequence[StepPreview]) -> Preview
         radius=_combine_blast_radii(previews),
         owner=max(owners, key=lambda owner: owner.reverts, default=None),
         warnings=tuple(
-            f"step {entry.step.number}: {text}" for entry in previews for text in entry.preview.warnings
+            _label_texts((entry.step, text) for entry in previews for text in entry.preview.warnings)
         ),
         ownership_caveat=max(entry.preview.ownership_caveat for entry in previews),
         writes=tuple(write for entry in previews for write in entry.preview.writes),
@@ -162,10 +173,62 @@ def combine_previews(target: Target, previews: Sequence[StepPreview]) -> Preview
         versions=tuple(pair for entry in previews for pair in entry.preview.versions),
         bounds=tuple(bound for entry in previews for bound in entry.preview.bounds),
         other_targets=tuple(target for entry in previews for target in entry.preview.other_targets),
-        has_unread_neighbours=any(entry.preview.has_unread_neighbours for entry in previews),
         step_uids=tuple(entry.preview.preconditions.uid for entry in previews),
+        step_previews=tuple(entry.preview for entry in previews),
+        has_unread_neighbours=any(entry.preview.has_unread_neighbours for entry in previews),
         high_risk_steps=tuple(entry.preview for entry in previews if entry.is_high_risk),
     )
+
+
+def _add_joint_findings(previews: list[StepPreview], context: ActionContext) -> list[StepPreview]:
+    """Assess all objects as one change, and give each step the findings.
+
+    A harm may lie in a neighbour, or in two objects together, so it makes every step high risk.
+    """
+    writers = [entry for entry in previews if entry.preview.versions]
+    joint = assess_written_objects(
+        [entry.preview.versions[0] for entry in writers],
+        context,
+        [entry.revision_objects for entry in writers],
+    )
+    final_subjects = {
+        str(build_ref(KubeObject(entry.preview.versions[0][0])))
+        for entry in writers
+        if entry.preview.assessment.is_removal_final
+    }
+    findings = [
+        finding.model_copy(update={"is_final": True})
+        if finding.rule == "removed" and finding.subject in final_subjects
+        else finding
+        for finding in joint.findings
+    ]
+    rated_previews = []
+    for entry in previews:
+        assessment = replace(
+            entry.preview.assessment,
+            findings=sort_findings((*entry.preview.assessment.findings, *findings)),
+            has_gaps=entry.preview.assessment.has_gaps or bool(joint.warnings),
+        )
+        preview = replace(
+            entry.preview,
+            assessment=assessment,
+            warnings=(*entry.preview.warnings, *joint.warnings),
+            has_unread_neighbours=joint.has_unread_neighbours,
+        )
+        rated_previews.append(replace(entry, preview=preview))
+    return rated_previews
+
+
+def _label_texts(step_texts: Iterable[tuple[SequenceStep, str]]) -> Iterator[str]:
+    """Put its step before each text. The objects of an apply share the line of an equal text."""
+    labels_by_text: dict[str, list[str]] = {}
+    for step, text in step_texts:
+        if step.is_named_by_object:
+            labels_by_text.setdefault(text, []).append(step.label)
+        else:
+            yield f"{step.label}: {text}"
+    for text, labels in labels_by_text.items():
+        yield f"{join_first_names(labels, 3)}: {text}"
 
 
 def _mark_passing_findings(previews: list[StepPreview], context: ActionContext) -> list[StepPreview]:
@@ -195,8 +258,8 @@ def _mark_finding(finding: ChangeFinding, step_number: int) -> ChangeFinding:
     return finding.model_copy(update={"text": text})
 
 
-def _require_steps_enabled(context: ActionContext) -> None:
-    if not context.allows_steps:
+def _require_steps_enabled(args: SequenceArgs, context: ActionContext) -> None:
+    if not (context.allows_steps or isinstance(args, ApplyArgs)):
         raise PolicyDenied(
             "several steps under one approval are not enabled",
             rule="steps-disabled",
@@ -243,6 +306,6 @@ def _combine_blast_radii(previews: Sequence[StepPreview]) -> BlastRadius:
         budgets=tuple(dict.fromkeys(budget for radius in radii for budget in radius.budgets)),
         dependants=tuple(dict.fromkeys(dependant for radius in radii for dependant in radius.dependants)),
         notes=tuple(
-            f"step {entry.step.number}: {note}" for entry in previews for note in entry.preview.radius.notes
+            _label_texts((entry.step, note) for entry in previews for note in entry.preview.radius.notes)
         ),
     )

@@ -11,7 +11,8 @@ from pydantic import JsonValue
 from interlock.approvals.clusters.job_endings import EndedJob
 from interlock.approvals.clusters.ownership import RESUME_ACTION
 from interlock.approvals.contract.model import BINDING_ARG, Preconditions, UndoRequest, WriteIntent
-from interlock.approvals.sequences.arguments import SEQUENCE_ACTION, SequenceStep
+from interlock.approvals.edit_settings import NAMESPACES
+from interlock.approvals.sequences.arguments import APPLY_ACTION, SEQUENCE_ACTION, SequenceStep
 from interlock.approvals.sequences.preview import StepPreview
 
 Stage = Literal["not started", "sending", "not made", "made", "done", "failed"]
@@ -98,9 +99,12 @@ def build_sequence_undo(steps: Sequence[SequenceStep], records: Sequence[StepPro
     requests: dict[object, JsonValue] = {}
     restarts: dict[object, JsonValue] = {}
     reasons = []
+    new_namespaces = set()
     for step, record in zip(steps, records, strict=True):
-        if not record.is_applied or record.intent is None:
+        if not record.is_applied or record.intent is None or step.target.namespace in new_namespaces:
             continue
+        if step.target.kind == NAMESPACES and record.intent.verb == "create":
+            new_namespaces.add(step.target.name)  # Its deletion takes the later objects with it.
         inverse = record.intent.inverse
         if step.action.name == "rollout-restart":
             # The pods must start after their configuration is back, so the restart is repeated last.
@@ -108,7 +112,7 @@ def build_sequence_undo(steps: Sequence[SequenceStep], records: Sequence[StepPro
             restart_args[BINDING_ARG] = record.preconditions.uid
             restarts[step.target] = {"action": step.action.name, "args": restart_args}
         elif inverse.action is None:
-            reasons.append(f"step {step.number} cannot be undone: {inverse.reason}")
+            reasons.append(f"{step.label} cannot be undone: {inverse.reason}")
         else:
             # The earliest revision of a workload undoes all later changes of its template.
             key = step.target if inverse.action == "rollout-undo" else step.number
@@ -121,7 +125,8 @@ def build_sequence_undo(steps: Sequence[SequenceStep], records: Sequence[StepPro
     if not requests:
         return UndoRequest(None, reason=reason or "a restart leaves nothing to undo")
     undo_steps = [*reversed(requests.values()), *restarts.values()]
-    return UndoRequest(SEQUENCE_ACTION, {"cluster": steps[0].args.cluster, "steps": undo_steps}, reason)
+    action = APPLY_ACTION if steps[0].is_named_by_object else SEQUENCE_ACTION
+    return UndoRequest(action, {"cluster": steps[0].args.cluster, "steps": undo_steps}, reason)
 
 
 def _is_resumption(step: JsonValue) -> bool:

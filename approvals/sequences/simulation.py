@@ -15,6 +15,7 @@ from interlock.approvals.clusters.autoscaling import find_autoscaled_path
 from interlock.approvals.clusters.field_merge import iter_patch_operations
 from interlock.approvals.clusters.patches import apply_merge_patch
 from interlock.approvals.contract.context import ActionContext
+from interlock.approvals.contract.errors import ApiStatusError
 from interlock.approvals.contract.writers import PatchType, Previewer, ResponseBody
 from interlock.approvals.contract.writes import (
     Create,
@@ -123,7 +124,11 @@ class CumulativePreviewer:
 
     only_dry_runs: Literal[True] = True
 
-    def __init__(self, previewer: Previewer, cluster: SimulatedCluster) -> None:
+    def __init__(
+        self, previewer: Previewer, cluster: SimulatedCluster, *, may_skip_creations: bool = False
+    ) -> None:
+        self._may_skip_creations = may_skip_creations
+        self.skipped_keys: set[ObjectKey] = set()
         self._previewer = previewer
         self._cluster = cluster
         self._patches: dict[ObjectKey, list[JsonValue]] = {}
@@ -166,11 +171,27 @@ class CumulativePreviewer:
         """Return the new object. If an earlier step frees its name, the dry run uses another name."""
         name = JsonView(body).get_text("metadata", "name")
         if (kind, namespace, name) not in self._cluster.predictions:
-            return self._previewer.create(kind, namespace, body)
+            try:
+                return self._previewer.create(kind, namespace, body)
+            except ApiStatusError as error:
+                if not (self._may_skip_creations and self._lacks_created_object(error, namespace)):
+                    raise
+            self.skipped_keys.add((kind, namespace, name))
+            return body
         renamed_body = _merge_fields(body, {"metadata": {"name": f"{name[:40]}dryrun"}})
         return _merge_fields(
             self._previewer.create(kind, namespace, renamed_body), {"metadata": {"name": name}}
         )
+
+    def _lacks_created_object(self, error: ApiStatusError, namespace: str) -> bool:
+        """Return whether the server's refusal says that an object is missing which an earlier step creates."""
+        for resource, created_namespace, name in self._cluster.created_keys:
+            # The admission of a pod says `serviceaccount "x" not found`. Other refusals name the resource.
+            spellings = (resource, resource.removesuffix("s"))
+            is_named = any(f' {word} "{name}" not found' in f" {error.message}" for word in spellings)
+            if is_named and created_namespace in ("", namespace):
+                return True
+        return False
 
 
 def compute_merge_patch(before: Object, after: Object) -> dict[str, JsonValue]:

@@ -23,6 +23,7 @@ from interlock.core.strict_model import StrictModel
 Risk = Literal["low", "medium", "high"]
 Channel = Literal["cli", "web", "slack"]
 TWO_PERSON_QUORUM = 2
+BUILT_IN_HOURLY_CAP = 20
 BUILT_IN_POD_CAP = 50
 MAX_APPROVAL_DAYS = 7
 """A change is followed for 14 days, so a draft that is approved last still has a week for its merge."""
@@ -285,7 +286,7 @@ class Defaults(StrictModel):
     low: LowRiskRequirements = LowRiskRequirements.model_construct()
     medium: MediumRiskRequirements = MediumRiskRequirements.model_construct()
     high: HighRiskRequirements = HighRiskRequirements.model_construct()
-    executions_per_hour: NonNegativeLimit = 20
+    executions_per_hour: NonNegativeLimit = BUILT_IN_HOURLY_CAP
     pods: NonNegativeLimit = BUILT_IN_POD_CAP
 
 

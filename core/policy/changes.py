@@ -20,6 +20,7 @@ from typing import TYPE_CHECKING, Literal
 from interlock.core.errors import UnknownName
 from interlock.core.formats.canonical_json import compute_json_digest
 from interlock.core.policy.change_rules import (
+    BUILT_IN_HOURLY_CAP,
     TWO_PERSON_QUORUM,
     ApprovalRule,
     ChangeAttributes,
@@ -39,7 +40,19 @@ _ACTIONS_RATED_BY_EFFECT = ("patch-object", "restore-version", "delete-object")
 _HOUR = timedelta(hours=1)
 # Enough for a year of adjoining windows. The end of a longer freeze is not worth reporting.
 _MAX_ADJOINING_WINDOWS = 400
-CountedChanges = Literal["all", "confined", "others"]
+_APPLY_ACTION = "apply"
+
+
+@dataclass(frozen=True)
+class CountedChanges:
+    """Which changes an hourly cap counts, and how."""
+
+    group: Literal["all", "confined", "others"]
+    is_built_in: bool
+
+    def count_steps(self, action: str, step_count: int) -> int:
+        """The built-in cap counts an apply once. A cap that the team has set counts each of its objects."""
+        return 1 if self.is_built_in and action == _APPLY_ACTION else step_count
 
 
 @dataclass(frozen=True)
@@ -210,14 +223,16 @@ def over_cap(
         [(cap.executions_per_hour, cap.name) for cap in caps], changes.defaults.executions_per_hour
     )
     recent_executions = sum(executed_at > now - _HOUR for executed_at in executed)
-    if recent_executions + case.step_count <= max_executions:
+    counted = select_counted_changes(changes, case)
+    step_count = counted.count_steps(case.action, case.step_count)
+    if recent_executions + step_count <= max_executions:
         return None
     limit_text = f"cap {cap_name} allows {max_executions} executions an hour in {case.cluster}"
-    if select_counted_changes(changes, case) == "confined":
+    if counted.group == "confined":
         limit_text += " for changes that one person may sign"
-    if case.step_count > 1:
-        limit_text += f", this change has {case.step_count} steps"
-    if recent_executions or case.step_count == 1:
+    if step_count > 1:
+        limit_text += f", this change has {step_count} steps"
+    if recent_executions or step_count == 1:
         limit_text += f", and {recent_executions} were made"
     if cap_name == "default":
         limit_text += " (only changes.defaults.executions_per_hour in a policy bundle raises it)"
@@ -227,8 +242,9 @@ def over_cap(
 def select_counted_changes(changes: ChangePolicy, change: ChangeAttributes) -> CountedChanges:
     """A named cap counts every change. The default counts those that one person may sign apart from the others."""
     if any(cap.executions_per_hour is not None and cap.matches_change(change) for cap in changes.caps):
-        return "all"
-    return "confined" if change.confined_to else "others"
+        return CountedChanges("all", is_built_in=False)
+    is_built_in = changes.defaults.executions_per_hour == BUILT_IN_HOURLY_CAP
+    return CountedChanges("confined" if change.confined_to else "others", is_built_in=is_built_in)
 
 
 def owned_allowed(changes: ChangePolicy, case: ChangeAttributes) -> bool:

@@ -133,6 +133,15 @@ PROOFS = (
     ),
     Entry(
         "proof",
+        "lab-apply-speed",
+        "In the lab: a warm service makes the card of a manifest within three times `kubectl diff`",
+        "evals.lab.apply_speed",
+        arguments=("--all",),
+        written_by=A_MODEL,
+        judged_by="a program",
+    ),
+    Entry(
+        "proof",
         "lab-returns",
         "In the lab: a pause of Argo CD and a scale-up go back, through a killed executor and past a colleague's edit",
         "evals.lab.returns",

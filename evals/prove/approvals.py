@@ -6,8 +6,8 @@ The machine lies with the tests (tests/support/gate/machine*.py), its faults in 
 that no invariant breaks, that each transition was passed often enough, and that each seeded fault is found. The policy
 changes during a run. A second run
 has a night rule, under which requesters approve alone (machine_night.py). In a third, requesters fill seats of a quorum,
-and sign alone outside production (machine_signers.py). Three properties compare runs with each other
-(tests/support/gate/properties): parallel with serial, split with whole, and one effect on several routes.
+and sign alone outside production (machine_signers.py). Four properties compare runs with each other
+(tests/support/gate/properties): parallel with serial, split with whole, one effect on several routes, and a manifest with its edits.
 """
 
 from __future__ import annotations
@@ -231,7 +231,7 @@ def _prove_properties(store: str, seeds: range) -> list[Figure]:
 
 
 def _prove_interruptions(store: str, stride: int) -> list[Figure]:
-    """Interrupt an edit, a task and several steps in each way, at each commit, read and write."""
+    """Interrupt an edit, a task, several steps and an apply in each way, at each commit, read and write."""
     with _served(store) as server, tempfile.TemporaryDirectory(dir=_fast()) as folder:
         opener = _machinery().opener(server, Path(folder))
         endings, violations = import_module("tests.approvals.tasks.interruptions").sweep_interruptions(

@@ -71,8 +71,11 @@ def request_and_print_offer(
     print_wrapped(f"{lead}: {summary.action} ({change.id}, {change.state})", bold=True)
     for finding in summary.findings:
         print_wrapped(format_finding(finding), colour="yellow" if finding.is_harm else None)
-    for difference in summary.differences:
-        print_wrapped(f"  {difference}")
+    if change.card and change.card.objects:
+        click.echo("\n".join(f"  {line}" for line in change.card.format_change_lines()))
+    else:
+        for difference in summary.differences:
+            print_wrapped(f"  {difference}")
     if change.note:
         print_wrapped(change.note, colour="yellow")
     if not is_stored:

@@ -271,7 +271,9 @@ class ChangeFollower:
                 return None
             progress = progress.copy_with_milestone("not_helped", now, "The call was not made.")
             return StepResult(progress.model_copy(update={"request_outcome": "failed"}), None)
-        has_created_job = change.state == "FAILED" and change.action != "steps" and is_known_as_made(change)
+        has_created_job = (
+            change.state == "FAILED" and change.action not in ("steps", "apply") and is_known_as_made(change)
+        )
         if (change.state == "SUCCEEDED" or has_created_job) and list_started_jobs(change):
             progress = poll_job_ends(
                 change, progress, self._build_requester_tool_runner(change).call_tool, now
@@ -396,7 +398,7 @@ class ChangeFollower:
 def _describe_write(change: Change) -> str:
     if change.state != "FAILED":
         return "Made, and read back from the cluster."
-    if change.action == "steps":
+    if change.action in ("steps", "apply"):
         return "Made in part: one of its steps failed."
     return "Made, but its effect did not come or did not last."
 

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import json
-from collections.abc import Iterable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from itertools import starmap
 from typing import Any, Literal, get_args, get_origin
 
@@ -14,6 +14,7 @@ from interlock.approvals.contract.command_writes import EXEC_ACTION
 from interlock.approvals.edit_settings import EditSettings
 from interlock.approvals.pull_requests.action import PullRequestAction
 from interlock.approvals.registry import load_all_actions
+from interlock.approvals.sequences.arguments import APPLY_ACTION
 from interlock.approvals.settings import ApprovalsSettings
 from interlock.approvals.tasks.catalogue import Task
 
@@ -24,27 +25,49 @@ _ARGUMENTS_SET_BY_CODE = ("cluster", "bound_to", "seen_at", "requested_at", "res
 _END_SENTENCE = (
     "`until` (2h, 3d or a UTC time) in `args` makes a change of fields go back by itself; set no reminder."
 )
+_APPLY_LINE = (
+    "- apply(manifest*, namespace): YAML text of whole objects, each created or merged where patch-object and "
+    "create-object may; fields left out stay; no Secret, no `until`, and no other step beside it"
+)
+_OPEN_SENTENCE = (
+    "Open namespaces (CLUSTER/NAMESPACE; * also allows creating and deleting namespaces): {places}. There, offer any "
+    "change of an object instead of a kubectl command, except of Secrets, of Argo CD's or Flux's objects, and access to a node."
+)
 _OBVIOUS_ARGUMENTS = ("cluster", "namespace", "kind", "name")
 
 
-def describe_enabled_actions(settings: ApprovalsSettings) -> str:
-    """List each action with its arguments, the kinds that may be edited, and the tasks of all clusters."""
+def describe_enabled_actions(
+    settings: ApprovalsSettings, can_see_place: Callable[[str, str], bool] = lambda *_: True
+) -> str:
+    """List each action with its arguments, what may be edited, and the tasks of all clusters.
+
+    `can_see_place` says whether the asker may see a cluster's namespace.
+    """
     header = "one name alone from this list; * marks what `args` must have:"
     lines: list[str] = []
     tasks = settings.task_catalogue.list_usable_tasks()
     # In split mode, it is enough that the approvals service knows the Alertmanager.
     enabled_actions = list_enabled_actions(settings, assumes_alertmanager=settings.split)
-    plain_actions = [action for action in enabled_actions if action.name not in _EDIT_VERB_BY_ACTION]
+    plain_actions = [
+        action for action in enabled_actions if action.name not in (*_EDIT_VERB_BY_ACTION, APPLY_ACTION)
+    ]
     for name, action in load_all_actions().items():
         if name in _EDIT_VERB_BY_ACTION:
             lines += _describe_edit(action, settings)
         elif name == EXEC_ACTION and settings.edits.open:
             lines += _describe_commands(settings.edits)
+        elif name == APPLY_ACTION and action in enabled_actions:
+            lines.append(_APPLY_LINE)
         elif name == "run-task" and tasks:
             lines += [
                 f"{_format_signature(action)}, with these tasks:",
                 *map(_describe_task, tasks),
             ]
+    open_places = [
+        place for place in settings.edits.open if place.endswith("/*") or can_see_place(*place.rsplit("/", 1))
+    ]
+    if settings.edits.open:
+        lines.append(_OPEN_SENTENCE.format(places=", ".join(open_places) or "none that the asker may see"))
     return "\n".join([header, *_describe_plain_actions(plain_actions), *lines, _END_SENTENCE])
 
 
@@ -55,13 +78,15 @@ def list_enabled_actions(
     actions = []
     for name, action in load_all_actions().items():
         if verb := _EDIT_VERB_BY_ACTION.get(name):
-            is_enabled = any(settings.edits.find_grant(verb, kind) for kind in settings.edits.kinds)
+            is_enabled = bool(_list_edit_scopes(verb, settings))
+        elif name == APPLY_ACTION:
+            is_enabled = any(_list_edit_scopes(verb, settings) for verb in ("patch", "create"))
         elif name in _SILENCE_ACTIONS:
             is_enabled = assumes_alertmanager or settings.alertmanager is not None
         elif name == EXEC_ACTION:
             is_enabled = bool(settings.edits.open)
         elif name == "rerun-job":
-            is_enabled = settings.edits.rerun_jobs
+            is_enabled = settings.edits.rerun_jobs or bool(settings.edits.open)
         elif name in ("gitops-pause", "gitops-resume"):
             is_enabled = settings.edits.gitops_pause
         elif name == "pull-request-page":
@@ -99,9 +124,14 @@ def _describe_task(task: Task) -> str:
     return f"{task.render_text()}\n  Only in these clusters: {', '.join(task.settings.clusters)}"
 
 
+def _list_edit_scopes(verb: str, settings: ApprovalsSettings) -> list[str]:
+    kinds = [kind for kind in settings.edits.kinds if settings.edits.find_grant(verb, kind)]
+    return ["any kind in an open namespace", *kinds] if settings.edits.open else kinds
+
+
 def _describe_edit(action: Action[Any], settings: ApprovalsSettings) -> Iterator[str]:
     verb = _EDIT_VERB_BY_ACTION[action.name]
-    kinds = [kind for kind in settings.edits.kinds if settings.edits.find_grant(verb, kind)]
+    kinds = _list_edit_scopes(verb, settings)
     if not kinds:
         return
     yield f"{_format_signature(action)}, for {', '.join(kinds)}"

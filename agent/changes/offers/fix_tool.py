@@ -30,7 +30,7 @@ from interlock.approvals.record.changes import list_shown_namespaces
 from interlock.approvals.record.request_phrases import PULL_REQUEST, describe_change_request
 from interlock.approvals.record.symptoms import MeasuredSymptom, SymptomProbe
 from interlock.approvals.registry import find_action
-from interlock.approvals.sequences.arguments import MAX_STEPS
+from interlock.approvals.sequences.arguments import APPLY_ACTION, MAX_STEPS
 from interlock.approvals.sequences.pod_replacement import add_pod_replacements
 from interlock.approvals.settings import ApprovalsSettings
 from interlock.approvals.tasks.settings import HELM_ROLLBACK, TYPED_VALUE_HINT
@@ -258,6 +258,14 @@ class OfferFix(TypedTool[FixArgs, FixReport]):
                 self._principal.id, (), [build_silence_access("create", JsonView(step.args))]
             )
 
+    def _build_apply_args(self, step: FixStep, cluster: str, context: Context) -> dict[str, JsonValue]:
+        """Return the objects as a request stores them, so that an offer finds its change."""
+        typed_args = find_action(APPLY_ACTION).parse_args({**step.args, "cluster": cluster})
+        args: dict[str, JsonValue] = typed_args.model_dump(mode="json", exclude_unset=True)
+        for namespace in list_shown_namespaces(APPLY_ACTION, "", args)[1:]:
+            context.require_permission(AuthzRequest("kubernetes_get", cluster, namespace=namespace))
+        return args
+
     def _bind_helm_rollback(self, step: FixStep, context: Context) -> FixStep:
         """Bind a rollback to now, because someone may repair the release before the button is pressed."""
         task = self._settings.tasks.get(str(step.args.get("task")))
@@ -281,10 +289,16 @@ class OfferFix(TypedTool[FixArgs, FixReport]):
             if isinstance(action, PullRequestAction) or step.action == "steps":
                 alternative = f", or {_DRAFT_HINT}" if self._settings.forges else ""
                 raise BadInput(f"{step.action} is no step", hint=f"name the actions themselves{alternative}")
+            if step.action == APPLY_ACTION and len(steps) > 1:
+                raise BadInput(
+                    "apply stands alone", hint="put every object into its manifest, and offer nothing else"
+                )
             if step.args.get("cluster", cluster) != cluster:
                 raise BadInput("a step names another cluster", hint="name the cluster once, beside steps")
             target = action.resolve_target(action.parse_args({**step.args, "cluster": cluster}))
             context.require_permission(AuthzRequest("kubernetes_get", cluster, namespace=target.namespace))
+            if step.action == APPLY_ACTION:
+                return APPLY_ACTION, self._build_apply_args(step, cluster, context)
             if step.action == "silence":
                 self._check_silence(step, cluster, context)
             targets.append(target)

@@ -11,7 +11,9 @@ from pydantic import JsonValue
 from interlock.agent.answers.drafts import AnswerDraft
 from interlock.agent.answers.offers import Offer
 from interlock.agent.answers.turns import Turn
+from interlock.approvals.record.object_diffs import dump_yaml_lines
 from interlock.approvals.record.request_phrases import PULL_REQUEST_DRAFT
+from interlock.approvals.sequences.arguments import APPLY_ACTION
 from interlock.approvals.sequences.request_steps import list_request_steps
 from interlock.core.formats.json_view import JsonView
 from interlock.core.text.invisible_chars import escape_invisible_chars
@@ -22,6 +24,8 @@ _MAX_MESSAGE_CHARACTERS = 600
 
 def format_offer_steps(offer: Offer, draft: AnswerDraft | None = None) -> str:
     """Nothing is cut, and no value can start a line of its own. `draft` is that of the offer's answer."""
+    if offer.action == APPLY_ACTION and "objects" in offer.args:
+        return _format_manifest(offer)
     lines = []
     shared_values = {name: value for name, value in offer.args.items() if name != "steps"}
     for number, (action, args) in enumerate(list_request_steps(offer.action, offer.args), 1):
@@ -43,6 +47,13 @@ def needs_own_page(offer: Offer) -> bool:
 
 def format_offer_path(turn: Turn, offer_index: int) -> str:
     return f"/conversations/{quote(turn.conversation)}/{turn.number}/offers/{offer_index}"
+
+
+def _format_manifest(offer: Offer) -> str:
+    lines = [escape_invisible_chars(f"apply in {offer.args.get('cluster')}", multiline=False)]
+    for document in JsonView(offer.args).get_children("objects"):
+        lines += [f"   | {line}" for line in ("---", *dump_yaml_lines(document.raw))]
+    return "\n".join(lines)
 
 
 def _iter_value_lines(values: Mapping[str, JsonValue], prefix: str) -> Iterator[str]:

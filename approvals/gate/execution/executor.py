@@ -12,7 +12,7 @@ from __future__ import annotations
 
 import secrets
 import threading
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from contextlib import closing, suppress
 from dataclasses import dataclass, field, replace
 from datetime import timedelta
@@ -31,7 +31,11 @@ from interlock.approvals.contract.errors import (
 from interlock.approvals.contract.lost_writes import has_other_stamp
 from interlock.approvals.contract.model import ActionArgs, EffectStatus, Target, WriteIntent
 from interlock.approvals.contract.steps import RunContext, StepsAction
-from interlock.approvals.contract.verification import verify_change_effect
+from interlock.approvals.contract.verification import (
+    iter_effect_statuses,
+    iter_final_statuses,
+    verify_change_effect,
+)
 from interlock.approvals.edit_settings import EditSettings
 from interlock.approvals.gate.connector import ClusterConnector
 from interlock.approvals.gate.decisions import SignedDecision, Signer
@@ -64,7 +68,7 @@ from interlock.approvals.gate.store import ChangeRow, ChangeStore, parse_write_i
 from interlock.approvals.pull_requests.action import PullRequestAction
 from interlock.approvals.pull_requests.forges.write_endpoint import ForgeEndpoint
 from interlock.approvals.record.outcome import Cause
-from interlock.approvals.sequences.arguments import SEQUENCE_ACTION
+from interlock.approvals.sequences.arguments import APPLY_ACTION, SEQUENCE_ACTIONS, SequenceStep
 from interlock.core.connections.endpoint import Endpoint
 from interlock.core.errors import InterlockError, PolicyDenied, StoreFailed
 from interlock.core.formats.json_view import JsonView
@@ -234,7 +238,7 @@ class Executor:
         try:
             with closing(self._create_mutator(validated)) as mutator:
                 sender = self._create_sender(validated, mutator, journal)
-                if validated.action.name == SEQUENCE_ACTION:
+                if validated.action.name in SEQUENCE_ACTIONS:
                     return self._run_sequence(id, validated, sender, journal)
                 if isinstance(validated.args, ExecArgs):
                     run = CommandRun(
@@ -304,7 +308,13 @@ class Executor:
         verify_effect = partial(
             self._verify_effect, id, validated, list_unwritten_targets=run.list_unwritten_targets
         )
-        execution_result = run.run_remaining_steps(sender, verify_effect, self._recorder.prepare_evidence)
+        if validated.action.name == APPLY_ACTION:
+            verify_effects = partial(self._verify_effects, id, validated)
+            execution_result = run.run_all_writes_first(
+                sender, verify_effects, self._recorder.prepare_evidence
+            )
+        else:
+            execution_result = run.run_remaining_steps(sender, verify_effect, self._recorder.prepare_evidence)
         return self._recorder.record_run_result(
             id, execution_result, "succeed" if execution_result.verified else "fail"
         )
@@ -485,6 +495,34 @@ class Executor:
             report_deadline=partial(self._recorder.record_awaited_effect, id, waiting_text),
         )
 
+    def _verify_effects(
+        self, id: str, validated: ValidatedProposal, writes: Sequence[tuple[SequenceStep, WriteIntent]]
+    ) -> Iterator[tuple[int, EffectStatus]]:
+        """Wait for the effects side by side, so that their stability windows and timeouts do not add up."""
+        journal = self._open_journal(id)
+        give_up_slots()
+
+        def renew_lease_and_wait(seconds: float) -> bool:
+            with suppress(PolicyDenied):  # A halt stops writes, but verification continues.
+                release_locks(journal, kept_targets=())
+            return self._stop.wait(seconds)
+
+        watches = [
+            iter_effect_statuses(
+                step.action,
+                step.args,
+                validated.connection.context,
+                intent,
+                timeout=self._verify_within,
+                stable_for=self._stable_for,
+                report_deadline=partial(
+                    self._recorder.record_awaited_effect, id, step.action.waiting_template.format(step.label)
+                ),
+            )
+            for step, intent in writes
+        ]
+        return iter_final_statuses(watches, renew_lease_and_wait)
+
     def _open_journal(self, id: str) -> SqlStepJournal:
         return SqlStepJournal(self._change_store, id, self.owner, self._preflight.signer)
 
@@ -541,7 +579,7 @@ class Executor:
             return self._recorder.record_outcome_still_unknown(row.id, error.message)
         except ProposalInvalid as invalid:
             return self._abandon_interrupted_run(row, f"not gone on with: {invalid.message}")
-        if validated.action.name == SEQUENCE_ACTION:
+        if validated.action.name in SEQUENCE_ACTIONS:
             try:
                 # A run that cannot say what it has done must wait for a person.
                 SequenceRun(validated, self._open_journal(row.id)).build_result("")

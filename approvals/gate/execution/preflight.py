@@ -82,7 +82,7 @@ from interlock.approvals.pull_requests.action import PullRequestAction
 from interlock.approvals.pull_requests.repositories import PullRequest
 from interlock.approvals.record.outcome import CAUSE_FIELD, Cause
 from interlock.approvals.registry import find_action
-from interlock.approvals.sequences.arguments import SEQUENCE_ACTION, SequenceStep
+from interlock.approvals.sequences.arguments import SEQUENCE_ACTIONS, SequenceStep
 from interlock.approvals.sequences.progress import StepResult
 from interlock.core.errors import (
     BadInput,
@@ -261,13 +261,13 @@ class PreflightValidator:
         """
         with suppress(PolicyDenied, UnknownName):
             action = find_action(parse_and_verify_proposal(row.proposal, row.digest).action)
-            return action.name == SEQUENCE_ACTION or isinstance(action, StepsAction)
+            return action.name in SEQUENCE_ACTIONS or isinstance(action, StepsAction)
         return False
 
     def is_sequence(self, row: ChangeRow) -> bool:
-        """Return whether the change is the action `steps`. If the proposal was altered, the plan tells."""
+        """Return whether the change is the action `steps` or `apply`. If the proposal was altered, the plan tells."""
         try:
-            return parse_and_verify_proposal(row.proposal, row.digest).action == SEQUENCE_ACTION
+            return parse_and_verify_proposal(row.proposal, row.digest).action in SEQUENCE_ACTIONS
         except PolicyDenied:
             return "progress" in (row.plan or {})
 

@@ -5,13 +5,14 @@ Mechanism: the progress is sealed and stored before each write, the audit log re
 dry run is compared with the signed one again. A step can send only its own signed write.
 Guarantee: a step is sent at most once, after all earlier steps.
 
+An apply makes all its writes first, because an object may work only once a later one exists.
 A return does not stop at a failed effect: it makes all its writes, and only then waits for the pods.
 The rollout of a StatefulSet cannot finish while a pod is stuck. It is verified after the steps that replace that pod.
 """
 
 from __future__ import annotations
 
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from dataclasses import replace
 from typing import Any
 
@@ -30,6 +31,7 @@ from interlock.approvals.contract.model import (
     ActionArgs,
     EffectStatus,
     Preconditions,
+    Preview,
     Target,
     WriteIntent,
     require_unchanged_preconditions,
@@ -41,12 +43,12 @@ from interlock.approvals.gate.execution.sender import SignedSender
 from interlock.approvals.sequences.arguments import (
     SequenceArgs,
     SequenceStep,
-    add_paused_deployers,
-    name_step_in_errors,
+    build_step_context,
+    name_in_errors,
     parse_steps,
 )
 from interlock.approvals.sequences.pod_replacement import list_replacement_steps
-from interlock.approvals.sequences.preview import combine_preconditions, preview_steps
+from interlock.approvals.sequences.preview import StepPreview, combine_preconditions, preview_steps
 from interlock.approvals.sequences.progress import (
     StepProgress,
     build_sequence_undo,
@@ -57,9 +59,12 @@ from interlock.approvals.sequences.progress import (
 from interlock.core.clusters.objects import KubeObject
 from interlock.core.errors import InterlockError, NotFound, StoreFailed
 from interlock.core.text.untrusted import Untrusted
+from interlock.core.text.wording import join_first_names
 
 EffectVerifier = Callable[[Action[Any], ActionArgs, WriteIntent, str], EffectStatus]
 """Waits for the effect of a write. The last argument names the step for people."""
+EffectsVerifier = Callable[[Sequence[tuple[SequenceStep, WriteIntent]]], Iterator[tuple[int, EffectStatus]]]
+"""Waits for the effects of several writes, and yields the index and the status of each."""
 
 
 class SequenceRun:
@@ -76,7 +81,7 @@ class SequenceRun:
         assert isinstance(validated.args, SequenceArgs)
         self._validated = validated
         self._args = validated.args
-        self._context = add_paused_deployers(validated.connection.context, validated.args)
+        self._context = build_step_context(validated.connection.context, validated.args)
         self._journal = journal
         self._wait_for_turn = wait_for_turn
         self._check_step = check_step
@@ -102,6 +107,36 @@ class SequenceRun:
             if not self._finish_step(step, verify_effect, prepare_evidence):
                 return self._build_stopped_result(step)
             self._skip_replaced_pods(pod_steps)
+        return self._build_finished_result()
+
+    def run_all_writes_first(
+        self,
+        sender: SignedSender,
+        verify_effects: EffectsVerifier,
+        prepare_evidence: Callable[[Untrusted], str],
+    ) -> ExecutionResult:
+        """Run an apply. Raises the error that stopped a write, after storing its stage."""
+        # A resumed run has not assessed its objects in this process.
+        unassessed_numbers = {step.number for step in self._steps}
+        if not self._records:
+            unassessed_numbers = _collect_unpreviewed_numbers(self._plan_run(), first_number=1)
+        for step in self._steps:
+            if step.number in unassessed_numbers and self._get_record(step).stage == "not started":
+                unassessed_numbers = self._assess_remaining_steps(step)
+            self._make_step(step, sender)
+            if self._get_record(step).stage == "not made":
+                return self._build_stopped_result(step)
+        writes = [
+            (step, record.intent)
+            for step, record in zip(self._steps, self._records, strict=True)
+            if record.stage == "made" and record.intent
+        ]
+        for index, status in verify_effects(writes):
+            self._store_effect(writes[index][0], status, prepare_evidence)
+        if failed_labels := [step.label for step in self._steps if self._get_record(step).stage == "failed"]:
+            return self.build_result(
+                f"every object was written, but {join_first_names(failed_labels)} failed"
+            )
         return self._build_finished_result()
 
     def build_result(self, note: str) -> ExecutionResult:
@@ -169,7 +204,7 @@ class SequenceRun:
         return self._records[step.number - 1]
 
     def _make_step(self, step: SequenceStep, sender: SignedSender) -> None:
-        with name_step_in_errors(step.number):
+        with name_in_errors(step.label):
             if self._get_record(step).stage == "not started":
                 self._send_step(step, sender)
             if self._get_record(step).stage == "sending":
@@ -179,7 +214,7 @@ class SequenceRun:
         self, step: SequenceStep, verify_effect: EffectVerifier, prepare_evidence: Callable[[Untrusted], str]
     ) -> bool:
         """Verify a step that was made. Return whether it is done."""
-        with name_step_in_errors(step.number):
+        with name_in_errors(step.label):
             if self._get_record(step).stage == "made":
                 self._verify_step(step, verify_effect, prepare_evidence)
         return self._get_record(step).stage == "done"
@@ -249,7 +284,21 @@ class SequenceRun:
             return None
         return pod
 
-    def _plan_run(self) -> None:
+    def _assess_remaining_steps(self, first_step: SequenceStep) -> set[int]:
+        """Raise Stale if they would do a harm that was not signed. Return those that still lack a dry run."""
+        validated = self._validated
+        args = self._args.model_copy(update={"steps": self._args.steps[first_step.number - 1 :]})
+        try:
+            previews = preview_steps(
+                args, self._context, validated.previewer, allow_owned=validated.allow_owned
+            )
+        except InterlockError as error:
+            raise NotSent(error.message) from None
+        for entry in previews:
+            self._require_signed_harms(entry.preview)
+        return _collect_unpreviewed_numbers(previews, first_number=first_step.number)
+
+    def _plan_run(self) -> list[StepPreview]:
         validated = self._validated
         previews = preview_steps(
             self._args, self._context, validated.previewer, allow_owned=validated.allow_owned
@@ -259,6 +308,7 @@ class SequenceRun:
             proposal.target, proposal.preconditions, combine_preconditions(previews)
         )
         self._records = plan_progress(previews)
+        return previews
 
     def _send_step(self, step: SequenceStep, sender: SignedSender) -> None:
         index = step.number - 1
@@ -303,10 +353,13 @@ class SequenceRun:
         require_unchanged_preconditions(step.target, record.preconditions, preview.preconditions)
         if preview.diff.digest != record.diff:
             raise Stale("it would change something else now", changed_fields=("diff",))
+        self._require_signed_harms(preview)
+        return preview.preconditions
+
+    def _require_signed_harms(self, preview: Preview) -> None:
         harm_digests = preview.assessment.omit_measured_findings().list_harm_digests()
         if not set(harm_digests).issubset(self._validated.proposal.harms):
             raise Stale("it would do harm now that its approvers did not see", changed_fields=("harms",))
-        return preview.preconditions
 
     def _settle_lost_write(self, step: SequenceStep) -> StepProgress:
         record = self._records[step.number - 1]
@@ -336,6 +389,13 @@ class SequenceRun:
             )
             return
         status = verify_effect(step.action, step.args, record.intent, self._describe_step(step))
+        self._store_effect(step, status, prepare_evidence)
+
+    def _store_effect(
+        self, step: SequenceStep, status: EffectStatus, prepare_evidence: Callable[[Untrusted], str]
+    ) -> None:
+        record = self._get_record(step)
+        assert record.intent is not None
         if status.state == "not yet":
             raise RunInterrupted("this process ends")
         verified_record = replace(
@@ -361,3 +421,7 @@ class SequenceRun:
             marks={},
             inverse=build_sequence_undo(self._steps, self._records),
         )
+
+
+def _collect_unpreviewed_numbers(previews: Sequence[StepPreview], *, first_number: int) -> set[int]:
+    return {number for number, entry in enumerate(previews, first_number) if entry.preview.lacks_dry_run}

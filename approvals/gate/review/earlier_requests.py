@@ -9,6 +9,7 @@ Solo mode and a requester's own approval under the night rule are not affected.
 
 from __future__ import annotations
 
+from collections.abc import Mapping
 from contextlib import suppress
 from datetime import datetime
 
@@ -29,9 +30,10 @@ from interlock.approvals.gate.targets import (
     list_requested_operations,
 )
 from interlock.approvals.registry import find_action
-from interlock.approvals.sequences.arguments import SequenceArgs, parse_steps
+from interlock.approvals.sequences.arguments import APPLY_ACTION, SequenceArgs, parse_steps
 from interlock.core.clock import format_stored_time
 from interlock.core.errors import BadInput, PolicyDenied
+from interlock.core.formats.json_view import parse_json_or_none, view_json
 from interlock.core.store.tables import change
 
 INCIDENTAL_ARGS = {"parameters", "seen_at", "seen_target", "bound_to"}
@@ -51,7 +53,7 @@ def list_earlier_authors(
     """Return the authors of denied requests with an equal step or an equal difference."""
     if proposal.solo:
         return ()
-    steps = _list_comparable_steps(request, proposal.made_at)
+    steps = _list_comparable_steps(request, proposal.args, proposal.made_at)
     namespaces = {"", *(operation.target.namespace for operation, _ in steps)}
     parameters = {
         "cluster": proposal.target.cluster,
@@ -66,16 +68,22 @@ def list_earlier_authors(
             earlier_request = parse_stored_request(row.request)
             if known_ids.issuperset(earlier_request.authors):
                 continue
-            earlier_steps = _list_comparable_steps(earlier_request, proposal.made_at)
+            signed_args = view_json(parse_json_or_none(bytes(row.proposal or b""))).get_child("args").raw
+            earlier_steps = _list_comparable_steps(earlier_request, signed_args, proposal.made_at)
             has_equal_step = any(step in steps for step in earlier_steps)
             if has_equal_step or _has_same_difference(proposal, bytes(row.proposal or b""), row.digest):
                 known_ids.update(filter(str.isprintable, earlier_request.authors))
     return tuple(sorted(known_ids.difference(proposal.requesters)))
 
 
-def _list_comparable_steps(request: ChangeRequest, now: datetime) -> list[tuple[Operation, JsonValue]]:
+def _list_comparable_steps(
+    request: ChangeRequest, signed_args: Mapping[str, JsonValue], now: datetime
+) -> list[tuple[Operation, JsonValue]]:
     action = find_action(request.action)
-    args = action.resolve_time_args(action.parse_args(request.args), now)
+    raw_args = (
+        signed_args if request.action == APPLY_ACTION else request.args
+    )  # Its request has no steps yet.
+    args = action.resolve_time_args(action.parse_args(raw_args), now)
     step_args = [step.args for step in parse_steps(args)] if isinstance(args, SequenceArgs) else [args]
     documents = [arguments.model_dump(exclude={*INCIDENTAL_ARGS, "until"}) for arguments in step_args]
     return list(zip(list_requested_operations(request.action, args), documents, strict=True))

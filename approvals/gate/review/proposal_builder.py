@@ -12,6 +12,7 @@ import secrets
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
 from datetime import datetime
+from functools import partial
 from typing import Any
 
 from interlock.approvals.clusters.access_review import SILENCES, Access, list_required_permissions
@@ -22,6 +23,7 @@ from interlock.approvals.contract.context import ObservedState
 from interlock.approvals.contract.model import ActionArgs, ArgsT, Preview, Target
 from interlock.approvals.gate.connector import ClusterConnection, ClusterConnector
 from interlock.approvals.gate.decisions import Signer
+from interlock.approvals.gate.preview_cache import cache_connection
 from interlock.approvals.gate.proposal import ChangeRequest, Proposal
 from interlock.approvals.gate.review.earlier_requests import list_earlier_authors
 from interlock.approvals.gate.review.keeping import plan_keeping
@@ -43,6 +45,7 @@ from interlock.approvals.gate.rules.ends import (
     preview_among_ends,
     require_possible_end,
 )
+from interlock.approvals.gate.rules.manifest_resolution import reject_chosen_steps, resolve_manifest_steps
 from interlock.approvals.gate.rules.night_gate import judge_night_effect
 from interlock.approvals.gate.rules.overtaken_undo import reject_overtaken_undo
 from interlock.approvals.gate.rules.quorum_terms import add_quorum_terms
@@ -55,6 +58,7 @@ from interlock.approvals.record.card_restriction import CardRestriction
 from interlock.approvals.record.masked_diff import list_card_differences
 from interlock.approvals.record.record_lines import add_record_lines
 from interlock.approvals.registry import find_action
+from interlock.approvals.sequences.arguments import MAX_STEPS, ApplyArgs
 from interlock.core.clusters.object_diff import escape_invisible_chars
 from interlock.core.errors import BadInput, PolicyDenied
 from interlock.core.formats.canonical_json import encode_canonical_json
@@ -107,6 +111,8 @@ class ProposalBuilder:
             scope, automated=request.automated, break_glass=request.break_glass
         )
         allow_owned = owned_allowed(effective_policy.changes, attributes)
+        groups = sorted(effective_policy.get_groups(requester.id))
+        args, connection = self._resolve_manifests(request, args, connection, requester.id, groups)
         cancelled_fields = list_cancelled_fields(
             action, args, connection.context, self._change_store, signer=self._signer
         )
@@ -114,9 +120,7 @@ class ProposalBuilder:
         observed = action.read_current_state(args, connection.context)
         args = action.normalize_args(args, connection.context)
         connection.access_reviewer.require_access(
-            requester.id,
-            sorted(effective_policy.get_groups(requester.id)),
-            list_required_permissions(action, args, observed),
+            requester.id, groups, list_required_permissions(action, args, observed)
         )
         preview, deployers = preview_among_ends(
             action,
@@ -203,11 +207,35 @@ class ProposalBuilder:
             card = replace(
                 card, quorum=f"{card.quorum}; {_explain_quorum(requirements.quorum, quorum_reason)}"
             )
-        if preview.versions:
+        if 0 < len(preview.versions) <= MAX_STEPS:  # Beside many objects, a few such lines would mislead.
             card = replace(
                 card, related=read_related_lines(preview.versions, connection.context, self._redactor)
             )
         return ProposalDraft(proposal, card, self._build_restriction(request, preview, card), record)
+
+    def _resolve_manifests(
+        self,
+        request: ChangeRequest,
+        args: ActionArgs,
+        connection: ClusterConnection,
+        requester_id: str,
+        groups: Sequence[str],
+    ) -> tuple[ActionArgs, ClusterConnection]:
+        """Return an apply's arguments with its steps, and the connection for its many checks. Others stay as they are."""
+        if not isinstance(args, ApplyArgs):
+            return args, connection
+        reject_chosen_steps(request, args, self._change_store)
+        connection = cache_connection(connection)
+        resolved_args = resolve_manifest_steps(
+            find_action(request.action),
+            args,
+            connection.context,
+            self._change_store,
+            signer=self._signer,
+            previewer=connection.previewer,
+            require_access=partial(connection.access_reviewer.require_access, requester_id, groups),
+        )
+        return resolved_args, connection
 
     def _add_readers(
         self,

@@ -42,7 +42,7 @@ from interlock.approvals.record.masked_diff import list_card_differences
 from interlock.approvals.sequences.arguments import (
     SequenceArgs,
     SequenceStep,
-    name_step_in_errors,
+    name_in_errors,
     parse_steps,
 )
 from interlock.core.assessment.model import ChangeFinding, sort_findings
@@ -232,7 +232,7 @@ def plan_end(
         _list_steps(action, args), preview.writes, preview.versions, uids, strict=True
     ):
         assert isinstance(write, Patch)
-        with name_step_in_errors(step.number, is_named=isinstance(args, SequenceArgs)):
+        with name_in_errors(step.label, is_named=isinstance(args, SequenceArgs)):
             returns.append(_plan_step_return(step, write, versions, uid, context))
     # Pods must start after their configuration is back, and Git takes over after both.
     order = {RESTART_ACTION: 1, PAUSE_ACTION: 2}

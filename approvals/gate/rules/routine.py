@@ -15,7 +15,7 @@ from interlock.approvals.clusters.earlier_versions import iter_earlier_versions
 from interlock.approvals.contract.context import ActionContext
 from interlock.approvals.contract.model import ActionArgs, Preview, Target
 from interlock.approvals.gate.rules.effective_policy import ActionScope
-from interlock.approvals.sequences.arguments import SEQUENCE_ACTION, SequenceArgs, SequenceStep, parse_steps
+from interlock.approvals.sequences.arguments import SEQUENCE_ACTIONS, SequenceArgs, SequenceStep, parse_steps
 from interlock.approvals.sequences.pod_replacement import find_step_blocked_by_idle_pod
 from interlock.core.assessment.bounds import BoundChange, list_bound_changes
 from interlock.core.assessment.routine import (
@@ -26,7 +26,7 @@ from interlock.core.assessment.routine import (
 from interlock.core.clusters.objects import KubeObject, ObjectRef, build_ref
 
 _POD_DELETION = "delete-pod"
-_PLAIN_ACTIONS = frozenset({"patch-object", "restore-version", SEQUENCE_ACTION})
+_PLAIN_ACTIONS = frozenset({"patch-object", "restore-version", *SEQUENCE_ACTIONS})
 """These do nothing beyond their difference. A task or a sync is high risk for what no difference shows."""
 SmallChangeFinder = Callable[[BoundChange], Sequence[BoundChange]]
 """Returns the recent changes of a bound that had less than a full quorum."""
@@ -50,7 +50,7 @@ def describe_routine_change(
         return ""
     if preview.assessment.exceeds_routine_growth or has_excluding_finding(preview.assessment.findings):
         return ""
-    parts = preview.high_risk_steps if scope.action == SEQUENCE_ACTION else (preview,)
+    parts = preview.high_risk_steps if scope.action in SEQUENCE_ACTIONS else (preview,)
     if len({part.target for part in parts}) < len(parts):
         if not context.rates_by_effect:
             return ""

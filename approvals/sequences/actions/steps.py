@@ -115,6 +115,8 @@ class RunSteps(Action[SequenceArgs]):
 def _replace_step_args(
     args: SequenceArgs, resolve_args: Callable[[SequenceStep], ActionArgs]
 ) -> SequenceArgs:
+    if not args.steps:
+        return args
     requests = [
         StepRequest(
             action=step.action.name, args=resolve_args(step).model_dump(mode="json", exclude_unset=True)

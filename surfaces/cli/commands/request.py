@@ -25,6 +25,7 @@ if TYPE_CHECKING:
     from interlock.approvals.client.change_client import ChangeClient
     from interlock.approvals.record.changes import Change
     from interlock.core.identity import Principal
+    from interlock.surfaces.change_json import ChangeDocument
 
 _POLL_SECONDS = 1.0
 
@@ -36,12 +37,21 @@ _POLL_SECONDS = 1.0
     "  interlock request scale --arg namespace=shop --arg kind=Deployment --arg name=web --arg replicas=6 \\\n"
     "    --arg until=2h --reason load\n"
     "  interlock request exec --arg namespace=shop --arg name=web-0 --reason 'disk full?' --wait -- df -h\n"
+    "  interlock request apply --file web.yaml --arg namespace=shop --reason 'the new service'\n"
     "\nWithout --arg cluster the default cluster is meant. Exit code 5: it waits for a decision."
 )
 @click.argument("action")
 @click.argument("command", nargs=-1, metavar="[-- COMMAND...]")
 @click.option(
     "--arg", "pairs", multiple=True, metavar="KEY=VALUE", help="An argument of the action (repeatable)."
+)
+@click.option(
+    "--file",
+    "-f",
+    "manifest_paths",
+    multiple=True,
+    metavar="FILE",
+    help="With apply: a file of manifests, or - for standard input (repeatable).",
 )
 @click.option(
     "--reason", required=True, help="Your reason for the change; approvers see it as your own words."
@@ -73,6 +83,7 @@ def request(
     action: str,
     command: tuple[str, ...],
     pairs: tuple[str, ...],
+    manifest_paths: tuple[str, ...],
     reason: str,
     runbook: str,
     break_glass: bool,
@@ -99,14 +110,12 @@ def request(
         get_change_exit_code,
         list_string_field_names,
         parse_key_value_arguments,
-        print_approval_step,
         print_change,
         print_new_advice,
         require_change_client,
         resolve_current_user,
     )
     from interlock.surfaces.cli.decisions import read_token_file
-    from interlock.surfaces.cli.demo import print_approval_command
     from interlock.surfaces.command_output import build_output_field
 
     action_definition = find_action(action)
@@ -120,6 +129,8 @@ def request(
         )
     args = parse_key_value_arguments(pairs, list_string_field_names(action_definition.args))
     args = _add_command_argument(action, args, command)
+    if manifest_paths:
+        args["objects"] = _read_manifests(action, manifest_paths)
     token = read_token_file(token_file)
     with source.open_runtime() as runtime:
         change_client = require_change_client(runtime)
@@ -159,11 +170,8 @@ def request(
         print_change(change_json, as_json=as_json, is_demo=bool(source.demo_role))
         if not as_json:
             print_new_advice(runtime, change.id)
-    if source.demo_role and not (source.replay or as_json) and change_json["state"] == "PROPOSED":
-        click.echo()
-        print_approval_command(change.id, str(change_json["digest"]))
-    elif not (source.demo_role or source.replay or as_json):
-        print_approval_step(change_json)
+    if not (source.replay or as_json):
+        _print_next_step(change_json, is_demo=bool(source.demo_role))
     return get_change_exit_code(change_json)
 
 
@@ -192,6 +200,30 @@ def _wait_for_end(client: ChangeClient, requester: Principal, change: Change, pa
         time.sleep(_POLL_SECONDS)
         change = client.get(requester, change.id)
     return change
+def _print_next_step(change: ChangeDocument, *, is_demo: bool) -> None:
+    from interlock.surfaces.cli.changes import print_approval_step
+    from interlock.surfaces.cli.demo import print_approval_command
+
+    if not is_demo:
+        print_approval_step(change)
+    elif change["state"] == "PROPOSED":
+        click.echo()
+        print_approval_command(change["id"], str(change["digest"]))
+
+
+def _read_manifests(action: str, paths: tuple[str, ...]) -> list[JsonValue]:
+    from interlock.approvals.sequences.arguments import name_in_errors
+    from interlock.approvals.sequences.manifests import MAX_MANIFEST_BYTES, parse_manifest
+    from interlock.surfaces.cli.inputs import read_file_or_stdin
+
+    if action != "apply":
+        raise BadInput(f"{action} takes no --file", hint="request apply, or give its arguments with --arg")
+    documents = []
+    for path in paths:
+        text = read_file_or_stdin(path, "the manifest", max_bytes=MAX_MANIFEST_BYTES)
+        with name_in_errors(path, is_named=path != "-"):
+            documents += parse_manifest(text)
+    return documents
 
 
 def _execute_signed_return(runtime: Runtime, change: Change) -> None:

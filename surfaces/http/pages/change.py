@@ -35,7 +35,7 @@ from interlock.surfaces.change_differences import Difference
 from interlock.surfaces.change_json import format_request_command
 from interlock.surfaces.change_summary import RequestSummary, summarize_request
 from interlock.surfaces.command_output import HIDDEN_OUTPUT_NOTICE, OUTPUT_HEADING
-from interlock.surfaces.http.pages.change_preview import render_change_preview
+from interlock.surfaces.http.pages.change_preview import render_change_preview, render_object_diffs
 from interlock.surfaces.http.pages.change_progress import can_still_move, is_in_progress
 from interlock.surfaces.http.pages.change_story import (
     list_next_requests,
@@ -258,6 +258,16 @@ def _render_approval_card(
         ("Requested by automation: two people decide", card.automated),
         ("Previewed on a recording: this can never run on a cluster", card.source == "replay"),
     )
+    subject = _render_subject(change, card, summary, view)
+    warnings = render_tag(
+        "div",
+        *(
+            render_tag("p", format_finding(finding), class_="note warning" if finding.is_harm else "note")
+            for finding in findings
+        ),
+        *(render_tag("p", text, class_="note warning") for text in _list_warnings(change, card)),
+        id="warnings",
+    )
     return render_tag(
         "section",
         *(
@@ -265,16 +275,8 @@ def _render_approval_card(
             for text, applies in badges
             if applies
         ),
-        _render_subject(change, card, summary, view),
-        render_tag(
-            "div",
-            *(
-                render_tag("p", format_finding(finding), class_="note warning" if finding.is_harm else "note")
-                for finding in findings
-            ),
-            *(render_tag("p", text, class_="note warning") for text in _list_warnings(change, card)),
-            id="warnings",
-        ),
+        # Below a hundred objects, nobody would see a warning.
+        *((warnings, subject) if card.objects else (subject, warnings)),
         _render_return(change, card),
         class_="card",
         aria_labelledby="card",
@@ -316,6 +318,8 @@ def _render_return(change: Change, card: Card) -> Html:
 def _render_differences(card: Card, summary: RequestSummary) -> Html:
     if card.preview:
         return render_tag("div", render_change_preview(card.preview), class_="change-draft")
+    if card.objects:
+        return render_tag("div", render_object_diffs(card), class_="change-draft")
     if not card.differences:
         return render_tag("p", "Nothing that can be shown.")
     return render_tag("ul", *map(_render_difference, summary.differences), class_="diff")

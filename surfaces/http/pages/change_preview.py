@@ -1,8 +1,10 @@
-"""Renders what a draft does to each environment, and its files."""
+"""Renders what a draft does to each environment, and its files, or the objects of an apply."""
 
 from __future__ import annotations
 
+from interlock.approvals.record.card import Card
 from interlock.core.drafts.preview import ChangePreview, FileDiff
+from interlock.core.text.wording import capitalize_sentence
 from interlock.surfaces.http.pages.html import Html, join_html, render_tag
 
 _TAG_BY_SIGN = {"+": "ins", "-": "del"}
@@ -25,6 +27,18 @@ def render_change_preview(preview: ChangePreview, *, open_count: int | None = No
         for sections in (effects, files)
         for index, (heading, body) in enumerate(sections)
     )
+
+
+def render_object_diffs(card: Card) -> Html:
+    """Render an open section for each object, and count the unchanged ones."""
+    sections = []
+    for object_diff in card.objects:
+        rows = (render_tag(_TAG_BY_SIGN.get(line[:1], "div"), line[2:]) for line in object_diff.lines)
+        heading = render_tag("summary", capitalize_sentence(object_diff.heading))
+        sections.append(render_tag("details", heading, render_tag("div", *rows, class_="patch"), open=True))
+    if card.unchanged_sentence:
+        sections.append(render_tag("p", card.unchanged_sentence, class_="soft"))
+    return join_html(sections)
 
 
 def _render_file_diff(file: FileDiff) -> Html:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from dataclasses import replace
 
+from interlock.approvals.clusters.edits.arguments import EditArgs, get_kind_name
 from interlock.approvals.clusters.patches import apply_merge_patch
 from interlock.approvals.settings import ApprovalsSettings
 from interlock.core.clusters.discovery import ResourceType
@@ -26,7 +27,6 @@ SETTINGS = {
     },
     "tasks": {"reindex": {"template": TEMPLATE, "namespace": "shop", "secret": "search"}},
 }
-_KINDS = {"configmaps": "ConfigMap", "deployments.apps": "Deployment"}
 
 
 def build_step(action, namespace="shop", **args):
@@ -47,13 +47,39 @@ def build_task_step(tenant="eu", **args):
     return build_step("run-task", task="reindex", parameters={"tenant": tenant}, **args)
 
 
+def build_object(step):
+    """Return the object of a manifest that asks for what a `patch-object` or a `create-object` asks for."""
+    args = step["args"]
+    resource_type = resolve_resource_type(args["kind"])
+    identity = {"name": args["name"], "namespace": args.get("namespace", "")}
+    metadata = {**args["fields"].get("metadata", {}), **identity}
+    return {
+        **args["fields"],
+        "apiVersion": resource_type.group_version,
+        "kind": resource_type.kind,
+        "metadata": metadata,
+    }
+
+
+def build_apply(*steps):
+    return {"action": "apply", "args": {"objects": list(map(build_object, steps))}}
+
+
+def resolve_resource_type(name):
+    """Like discovery, this knows a kind by its plural, and by its name with or without its group."""
+    kind = name.partition(".")[0]
+    if kind[0].isupper():
+        name = EditArgs.model_construct(kind=kind).resource
+    plural, _, group = name.partition(".")
+    return ResourceType(group, "v1", plural, get_kind_name(name), plural != "namespaces")
+
+
 class ControlledCluster(Board):
     job_condition = "Complete"
     job_log = "rebuilt\n"
 
     def resolve_resource_type(self, name):
-        plural, _, group = name.partition(".")
-        return ResourceType(group, "v1", plural, _KINDS.get(name, plural), True)
+        return resolve_resource_type(name)
 
     def logs(self, *_, limit_bytes, **options):
         return self.job_log[:limit_bytes]

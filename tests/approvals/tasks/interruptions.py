@@ -7,12 +7,24 @@ from contextlib import suppress
 from itertools import count, product
 
 from interlock.core.errors import InterlockError
-from tests.approvals.tasks.gate import TaskGate, build_edit_step, build_scale_step, build_task_step
+from tests.approvals.tasks.gate import (
+    TaskGate,
+    build_apply,
+    build_edit_step,
+    build_scale_step,
+    build_step,
+    build_task_step,
+    resolve_resource_type,
+)
 
 STEPS = (build_edit_step("new"), build_scale_step(0), build_task_step(), build_scale_step(3))
-CHANGES = {"edit": STEPS[:1], "task": STEPS[2:3], "steps": STEPS}
+_APPLIED_STEPS = (
+    build_edit_step("new"),
+    build_step("create-object", kind="ConfigMap", name="new", fields={"data": {"mode": "new"}}),
+    build_step("patch-object", kind="Deployment", name="web", fields={"spec": {"replicas": 5}}),
+)
+CHANGES = {"edit": STEPS[:1], "task": STEPS[2:3], "steps": STEPS, "apply": _APPLIED_STEPS}
 WAYS = ("death", "death, then halt", "stall", "lost before", "lost after", "answered", "outage")
-_KIND_BY_ACTION = {"patch-object": "configmaps", "scale": "deployments.apps", "run-task": "jobs.batch"}
 
 
 class ProcessDied(BaseException):
@@ -41,7 +53,7 @@ def sweep_interruptions(open_store, stride=1):
 
 def run_trial(gate, steps, way, point):
     """Return the final state, or None if the run ended before the point."""
-    change = gate.request_steps(*steps) if len(steps) > 1 else gate.request_action(steps[0])
+    change = _request_change(gate, steps)
     gate.approve_change(change)
     sent_stamps = []
     sent_kinds = []
@@ -74,12 +86,20 @@ def run_trial(gate, steps, way, point):
         gate.another().execute_change(change.id)
     change = gate.recover_change(change)
     assert len(set(sent_stamps)) == len(sent_stamps) <= allowed_count, "sent twice, or during a halt"
-    assert sent_kinds == [_KIND_BY_ACTION[step["action"]] for step in steps[: len(sent_kinds)]], (
-        "out of order"
-    )
+    assert sent_kinds == [_get_written_resource(step) for step in steps[: len(sent_kinds)]], "out of order"
     assert sent_stamps[:-1] == gate.board.written[: len(sent_stamps[:-1])], "continued after a failure"
     _check_outcome(change, len(gate.board.written), len(steps))
     return change.state
+
+
+def _request_change(gate, steps):
+    if steps is _APPLIED_STEPS:
+        return gate.request_action(build_apply(*steps))
+    return gate.request_steps(*steps) if len(steps) > 1 else gate.request_action(steps[0])
+
+
+def _get_written_resource(step):
+    return resolve_resource_type(step["args"].get("kind", "Job")).full_name
 
 
 def _can_interrupt(way, point_name):

@@ -11,6 +11,7 @@ from interlock.approvals.gate.permits import FLUX_KINDS
 from interlock.approvals.registry import load_all_actions
 from tests.approvals.tasks.gate import (
     TaskGate,
+    build_apply,
     build_edit_step,
     build_scale_step,
     build_step,
@@ -56,6 +57,7 @@ CLUSTER_REQUESTS = {
         build_step("set-image", **WEB, container="app", image="web:1"),
         build_step("set-resources", **WEB, container="app", limits={"memory": "1Gi"}),
         build_edit_step("new"),
+        build_apply(build_edit_step("new")),
         build_scale_step(5),
         build_task_step(),
         {"action": "cordon", "args": {"name": "busy"}},

@@ -1,6 +1,6 @@
 """Property: under the policy that `init` writes, requests with one effect need the same number of approvers.
 
-The dry run of a request shows its effect. The same effect is then requested as an edit, a restored version and a step.
+The dry run of a request shows its effect. The same effect is then requested as an edit, a manifest, a restored version and a step.
 """
 
 from __future__ import annotations
@@ -11,7 +11,7 @@ from random import Random
 from interlock.approvals.clusters.field_merge import compute_fields
 from interlock.core.clusters.object_diff import normalize_object
 from interlock.core.errors import BadInput, PolicyDenied
-from tests.approvals.tasks.gate import build_step
+from tests.approvals.tasks.gate import build_apply, build_step
 from tests.support.gate.action_cases import CLUSTER_REQUESTS, FORGE_REQUESTS, WEB, list_plain_actions
 from tests.support.gate.board import DryRuns
 from tests.support.gate.properties.shop import AMOUNTS, CaseResult, open_shop, wrap_in_steps
@@ -100,4 +100,4 @@ def _list_other_requests(effect):
         "patch-object", namespace, kind=resource, name=name, fields=compute_fields(before, after)
     )
     restoration = build_step("restore-version", namespace, kind=after["kind"], name=name, version="0" * 16)
-    return [(edit, None), (restoration, after)]
+    return [(edit, None), (build_apply(edit), None), (restoration, after)]

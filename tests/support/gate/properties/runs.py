@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from tests.support.gate.properties.applied_manifests import check_applied_manifest
 from tests.support.gate.properties.equal_effects import check_equal_effects
 from tests.support.gate.properties.parallel_runs import check_parallel_run
 from tests.support.gate.properties.split_changes import check_split_change
@@ -10,6 +11,7 @@ PROPERTIES = {
     "parallel_runs": check_parallel_run,
     "split_changes": check_split_change,
     "equal_effects": check_equal_effects,
+    "applied_manifests": check_applied_manifest,
 }
 
 

@@ -9,13 +9,12 @@ from dataclasses import dataclass
 from types import SimpleNamespace
 
 from interlock.approvals.client.change_client import ChangeClient
-from interlock.approvals.clusters.edits.arguments import get_kind_name
 from interlock.approvals.clusters.edits.manifests import build_starting_section
+from interlock.approvals.edit_settings import EditSettings
 from interlock.approvals.settings import ApprovalsSettings
-from interlock.core.clusters.discovery import ResourceType
 from interlock.core.clusters.object_diff import normalize_object
 from interlock.core.policy.change_rules import STARTING_SWITCHES
-from tests.approvals.tasks.gate import SETTINGS, build_step
+from tests.approvals.tasks.gate import SETTINGS, build_step, resolve_resource_type
 from tests.support.gate.action_cases import WEB, FurnishedGate
 from tests.support.gate.night import activate_signed_bundle
 
@@ -35,10 +34,12 @@ class CaseResult:
 class Shop(FurnishedGate):
     """Grants the edits that `init` offers. Every version id names `recorded_content`."""
 
-    def __init__(self, store, folder):
+    def __init__(self, store, folder, *, is_open=False):
         super().__init__(store, folder)
-        self.settings = ApprovalsSettings.model_validate({**SETTINGS, "edits": build_starting_section()})
-        self.board.resolve_resource_type = _resolve_resource_type
+        edits = EditSettings.model_validate(
+            {**build_starting_section(), "open": ["prod/shop"] if is_open else []}
+        )
+        self.settings = ApprovalsSettings.model_validate(SETTINGS).model_copy(update={"edits": edits})
         _add_objects(self.board)
         self.recorded_content = deepcopy(self.board.objects["cronjobs.batch", "shop", "nightly"])
         self.recorded_content["spec"]["schedule"] = "0 3 * * *"
@@ -59,19 +60,14 @@ class Shop(FurnishedGate):
 
 
 @contextmanager
-def open_shop(open_store, policy=STARTING_SWITCHES):
+def open_shop(open_store, policy=STARTING_SWITCHES, *, is_open=False):
     store, folder, close_store = open_store()
     try:
-        shop = Shop(store, folder)
+        shop = Shop(store, folder, is_open=is_open)
         activate_signed_bundle(shop, dict(policy))
         yield shop
     finally:
         close_store()
-
-
-def _resolve_resource_type(name):
-    plural, _, group = name.partition(".")
-    return ResourceType(group, "v1", plural, get_kind_name(name), True)
 
 
 def _add_objects(board):
@@ -89,7 +85,7 @@ def _add_objects(board):
     for name in ("first", "second"):
         board.put(POLICIES, "shop", name, spec={"podSelector": {}, "policyTypes": ["Ingress"]})
     for (resource, _, _), document in board.objects.items():
-        resource_type = _resolve_resource_type(resource)
+        resource_type = resolve_resource_type(resource)
         document.setdefault("kind", resource_type.kind)
         document["apiVersion"] = f"{resource_type.group}/v1".lstrip("/")
 

@@ -11,6 +11,7 @@ from typing import get_args
 
 from interlock.core.errors import PolicyDenied
 from interlock.core.policy.change_rules import STARTING_SWITCHES, NightAction
+from tests.approvals.tasks.gate import build_apply
 from tests.support.gate.properties.shop import AMOUNTS, CaseResult, build_sequence, open_shop, wrap_in_steps
 from tests.support.night_rule import build_alert, deliver_alert
 
@@ -64,6 +65,8 @@ def _draw_values(random, amount):
 
 def _draw_request(random, amount, value):
     request = random.choice(amount.build_requests(value))
+    if request["action"] == "patch-object" and random.random() < 0.4:
+        return build_apply(request)
     if random.random() < 0.2:
         return wrap_in_steps(request, mark=str(value))
     return request
