@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Iterator
 from contextlib import contextmanager
 from dataclasses import dataclass, replace
-from typing import Annotated, Any, Literal
+from typing import Any, Literal
 
-from pydantic import Field, JsonValue, Strict
+from pydantic import Field, JsonValue
 
 from interlock.approvals.clusters.edits.arguments import get_kind_name
 from interlock.approvals.clusters.ownership import PAUSE_ACTION
@@ -54,7 +54,7 @@ class ApplyArgs(SequenceArgs):
     steps: list[StepRequest] = Field(
         default_factory=list, max_length=MAX_OBJECTS, description="set by the preview, or by an undo"
     )
-    unchanged: list[Annotated[ObjectName, Strict(False)]] = Field(
+    unchanged: list[ObjectName] = Field(
         default_factory=list,
         max_length=MAX_OBJECTS,
         description="set by the preview: what is already as asked",

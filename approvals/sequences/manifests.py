@@ -11,7 +11,7 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass
 
-from pydantic import JsonValue, ValidationError
+from pydantic import JsonValue, ValidationError, with_config
 
 from interlock.approvals.clusters.edits.arguments import CreateObjectArgs
 from interlock.approvals.clusters.field_merge import Document
@@ -28,6 +28,7 @@ _LAST_APPLIED_ANNOTATION = "kubectl.kubernetes.io/last-applied-configuration"
 _SPLIT_HINT = "split the manifest into several requests"
 
 
+@with_config(strict=False)  # A proposal stores it as a mapping.
 @dataclass(frozen=True)
 class ObjectName:
     """What a manifest calls an object. `namespace` is '' for a Namespace."""

@@ -188,9 +188,11 @@ class ProposalBuilder:
             effective_policy=effective_policy,
         )
         requirements = get_proposal_approval_requirements(proposal, effective_policy)
-        lifetime = requirements.max_age
-        if action.can_wait_for_days(args):
-            lifetime = compute_long_lifetime(effective_policy.changes, attributes)
+        lifetime = (
+            compute_long_lifetime(effective_policy.changes, attributes)
+            if action.can_wait_for_days(args)
+            else requirements.max_age
+        )
         proposal = replace(
             proposal,
             expires_at=_limit_expiry_to_end(now + lifetime, proposal),

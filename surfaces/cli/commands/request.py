@@ -25,7 +25,7 @@ if TYPE_CHECKING:
     from interlock.approvals.client.change_client import ChangeClient
     from interlock.approvals.record.changes import Change
     from interlock.core.identity import Principal
-    from interlock.surfaces.change_json import ChangeDocument
+    from interlock.surfaces.cli.changes import ChangeDocument
 
 _POLL_SECONDS = 1.0
 
