@@ -54,6 +54,8 @@ class ClusterConnection:
     access_reviewer: AccessReviewer
     previewer: Previewer | None
     alert_confirmation: AlertConfirmation | None = None
+    build_relations: Callable[[ClusterReads], ObjectRelations] | None = None
+    """Returns relations that read this cluster through another reader."""
 
     def apply_switches(self, switches: ChangeSwitches) -> ClusterConnection:
         """Return the connection with a context that rates changes as the policy says."""
@@ -111,6 +113,9 @@ class ConfiguredConnector:
             access_reviewer,
             previewer,
             self._build_alert_confirmation(cluster, context.alertmanager_reader),
+            build_relations=lambda own_reader: self.relations_factory(
+                lambda name: own_reader if name == cluster else self._get_cluster_reader(name)
+            ),
         )
 
     def build_write_endpoint(self, cluster: str) -> Endpoint:

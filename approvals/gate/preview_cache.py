@@ -24,9 +24,12 @@ def cache_connection(connection: ClusterConnection) -> ClusterConnection:
     answers: dict[str, object] = {}
     reader = cast("ClusterReads", _CachedClient(connection.context.cluster, answers))
     previewer = connection.previewer and cast("Previewer", _CachedClient(connection.previewer, answers))
+    relations = (
+        connection.build_relations(reader) if connection.build_relations else connection.context.relations
+    )
     return replace(
         connection,
-        context=replace(connection.context, cluster_reader=reader),
+        context=replace(connection.context, cluster_reader=reader, relations=relations),
         previewer=previewer,
         access_reviewer=_CachedAccessReviewer(connection.access_reviewer),
     )

@@ -10,7 +10,7 @@ from __future__ import annotations
 import threading
 from collections.abc import Callable, Collection, Mapping, Sequence
 from dataclasses import dataclass, replace
-from functools import cached_property, partial
+from functools import cache, cached_property, partial
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
@@ -47,11 +47,14 @@ from interlock.tools.registry import ToolDependencies, ToolRunner
 from interlock.tools.tool import Tool
 
 if TYPE_CHECKING:
+    from collections.abc import Callable
+
     from langchain.agents.middleware import AgentMiddleware
     from langchain_core.language_models import BaseChatModel
 
     from interlock.approvals.bootstrap import Approvals
     from interlock.approvals.tasks.requests.bound_request import SeenTarget
+    from interlock.core.clusters.reader import ClusterReads
     from interlock.core.policy.source_access import SourceAccess, SourcesByRepository
     from interlock.index.code.snapshots import CodeSnapshot
     from interlock.replay.demo.cluster import DemoCluster
@@ -313,7 +316,13 @@ def _open_approval_components(services: Services) -> Approvals | None:
 
         return find_current_rule(services.settings, stored_rule)
 
-    owner_lookup = build_code_owner_lookup(get_code_index, services.knowledge.list_unsearched_sources)
+    def build_relations(get_reader: Callable[[str], ClusterReads]) -> ClusterRelations:
+        # All objects of one change share one scan of the code.
+        owner_lookup = build_code_owner_lookup(
+            cache(get_code_index), services.knowledge.list_unsearched_sources
+        )
+        return ClusterRelations(get_reader, owner_lookup)
+
     has_replay_cluster = services.replay is not None and services.replay.cluster is not None
     return open_approval_services(
         services.settings,
@@ -321,7 +330,7 @@ def _open_approval_components(services: Services) -> Approvals | None:
         audit=services.audit,
         clock=SystemClock(),
         redactor=services.redactor,
-        relations_factory=partial(ClusterRelations, code=owner_lookup),
+        relations_factory=build_relations,
         environment=services.environment,
         state_dir=services.state_dir,
         recordings={REPLAY_CLUSTER: lambda: services.clusters.get_reader(REPLAY_CLUSTER, services.principal)}

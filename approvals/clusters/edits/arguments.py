@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+from functools import lru_cache
 from typing import Annotated, Literal, Self
 
 from pydantic import AfterValidator, Field, JsonValue, model_validator
@@ -51,10 +52,16 @@ def get_kind_name(kind: str) -> str:
 
 
 def _require_reviewable_value(value: JsonValue) -> JsonValue:
+    _require_reviewable_json(json.dumps(value, ensure_ascii=False, allow_nan=False))
+    return value
+
+
+@lru_cache(maxsize=512)
+def _require_reviewable_json(text: str) -> None:
+    """The steps of an apply are parsed many times. A refused text raises, so the cache never holds a secret."""
     from interlock.core.history.versions import has_placeholder
     from interlock.core.redaction import Redactor
 
-    text = json.dumps(value, ensure_ascii=False, allow_nan=False)
     if len(text.encode()) > MAX_EDIT_CHARACTERS:
         raise ValueError(
             f"more than {MAX_EDIT_CHARACTERS} bytes; name only what changes, or use replace_text"
@@ -63,11 +70,10 @@ def _require_reviewable_value(value: JsonValue) -> JsonValue:
         raise ValueError(
             "a redaction marker is never written; leave that field out, or use replace_text on the text beside it"
         )
-    if Redactor().clean_value(value)[1]:
+    if Redactor().clean_value(json.loads(text))[1]:
         raise ValueError(
             "this holds a secret, personal data or invisible characters, which a card would mask; a person has to set it"
         )
-    return value
 
 
 EditFields = Annotated[dict[str, JsonValue], AfterValidator(_require_reviewable_value)]
