@@ -200,6 +200,8 @@ def _wait_for_end(client: ChangeClient, requester: Principal, change: Change, pa
         time.sleep(_POLL_SECONDS)
         change = client.get(requester, change.id)
     return change
+
+
 def _print_next_step(change: ChangeDocument, *, is_demo: bool) -> None:
     from interlock.surfaces.cli.changes import print_approval_step
     from interlock.surfaces.cli.demo import print_approval_command
