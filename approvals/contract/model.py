@@ -174,6 +174,8 @@ class Assessment:
     """Whether a variable's new value is medium risk only because of `urgent_fixes`."""
     inherited_actions: tuple[ImpliedAction, ...] = ()
     """Those of `implied_actions` that only keeping another change brings. They do not limit who requests."""
+    measured_actions: tuple[ImpliedAction, ...] = ()
+    """Those of `implied_actions` that only a finding from live figures brings."""
 
     def list_harm_digests(self) -> tuple[Digest, ...]:
         """Return what a proposal signs of the findings that set the risk."""
@@ -188,7 +190,14 @@ class Assessment:
 
     def omit_measured_findings(self) -> Assessment:
         """Return the assessment without the findings that come and go with live figures."""
-        return replace(self, findings=tuple(finding for finding in self.findings if not finding.is_measured))
+        return replace(
+            self,
+            findings=tuple(finding for finding in self.findings if not finding.is_measured),
+            implied_actions=tuple(
+                implied for implied in self.implied_actions if implied not in self.measured_actions
+            ),
+            measured_actions=(),
+        )
 
     def raise_risk(self, risk: Risk) -> Risk:
         """Return the highest of `risk`, the assessed risk and the risks of the implied actions."""

@@ -280,8 +280,15 @@ def _combine_assessments(previews: Sequence[StepPreview]) -> Assessment:
         for risk in (requested_risk, assessment.raise_risk(requested_risk)):
             implied_actions.add(ImpliedAction(step.action.name, risk, step.target.namespace))
         implied_actions.update(assessment.implied_actions)
+    high_risk_objects = (
+        entry.step for entry in previews if entry.is_high_risk and entry.step.is_named_by_object
+    )
+    measured_actions = {
+        ImpliedAction(step.action.name, "high", step.target.namespace) for step in high_risk_objects
+    }
     return Assessment(
-        implied_actions=tuple(sorted(implied_actions)),
+        implied_actions=tuple(sorted(implied_actions | measured_actions)),
+        measured_actions=tuple(sorted(measured_actions - implied_actions)),
         min_quorum=max(entry.preview.assessment.min_quorum for entry in previews),
         sets_variable=any(entry.preview.assessment.sets_variable for entry in previews),
         step_count=len(previews),

@@ -5,7 +5,7 @@ import pytest
 from tests.support.gate.machine_stores import on_sqlite
 from tests.support.gate.properties.runs import PROPERTIES, check_property
 
-_QUICK_SEEDS = {"split_changes": [8], "equal_effects": [8]}
+_QUICK_SEEDS = {"split_changes": [8], "equal_effects": [8], "applied_manifests": [0]}
 _SYSTEM_CASES = [
     pytest.param(
         name,

@@ -29,6 +29,7 @@ from interlock.core.audit.keys import load_or_create_signing_key
 from interlock.core.clock import format_stored_time
 from interlock.core.errors import NotFound, PolicyDenied
 from interlock.core.formats.canonical_json import Digest
+from interlock.core.policy.changes import CountedChanges
 from interlock.core.store import Store
 from interlock.core.store.tables import audit, change, change_event, execution, halt, outbox
 from tests.support.gate.policy_values import proposal
@@ -37,6 +38,7 @@ from tests.support.gate.world import MovableClock
 
 NOW = "2026-11-23T12:00:00.000000+00:00"
 REQUEST = ChangeRequest("scale", {"replicas": 2}, ("oidc:ana", "oidc:ben"), "load is low", "web", True, True)
+OTHER_CHANGES = CountedChanges("others", is_built_in=True)
 SECOND = timedelta(seconds=1)
 
 
@@ -389,14 +391,14 @@ def test_what_was_claimed_in_this_cluster_since_then_is_counted_and_this_one_is_
         claim(change_store, f"chg-{number}", cluster=cluster)
         change_store.clock.pass_by(seconds=1)  # type: ignore[attr-defined]
     with change_store.open_transaction("chg-4") as transaction:
-        assert transaction.list_execution_times_since(start - SECOND, counted="others") == [
+        assert transaction.list_execution_times_since(start - SECOND, counted=OTHER_CHANGES) == [
             start,
             start + 2 * SECOND,
         ]
-        assert transaction.list_execution_times_since(start, counted="others") == [start + 2 * SECOND]
-        assert transaction.list_execution_times_since(start + 2 * SECOND, counted="others") == []
+        assert transaction.list_execution_times_since(start, counted=OTHER_CHANGES) == [start + 2 * SECOND]
+        assert transaction.list_execution_times_since(start + 2 * SECOND, counted=OTHER_CHANGES) == []
     with change_store.open_transaction("chg-2") as transaction:
-        assert transaction.list_execution_times_since(start - SECOND, counted="others") == []
+        assert transaction.list_execution_times_since(start - SECOND, counted=OTHER_CHANGES) == []
 
 
 def test_each_signed_step_counts_and_a_removed_proposal_counts_once(change_store: ChangeStore) -> None:
@@ -408,10 +410,10 @@ def test_each_signed_step_counts_and_a_removed_proposal_counts_once(change_store
     proposed(change_store, "chg-2")
     now = change_store.clock.now()
     with change_store.open_transaction("chg-2") as transaction:
-        assert transaction.list_execution_times_since(now - SECOND, counted="others") == [now, now, now]
+        assert transaction.list_execution_times_since(now - SECOND, counted=OTHER_CHANGES) == [now, now, now]
     put(change_store, proposal=None)
     with change_store.open_transaction("chg-2") as transaction:
-        assert transaction.list_execution_times_since(now - SECOND, counted="others") == [now]
+        assert transaction.list_execution_times_since(now - SECOND, counted=OTHER_CHANGES) == [now]
 
 
 def test_a_write_intent_is_read_as_it_was_stored(change_store: ChangeStore) -> None:
@@ -632,7 +634,7 @@ def test_a_claim_is_announced_once_and_counts_for_other_changes(conversation, ch
     assert list_outbox_texts(change_store) == [*earlier_texts, ""]
     other_row, _ = change_store.get("chg-2")
     assert change_store.list_other_execution_times(
-        other_row.cluster, other_row.digest, since=clock.now() - SECOND, counted="others"
+        other_row.cluster, other_row.digest, since=clock.now() - SECOND, counted=OTHER_CHANGES
     ) == [clock.now()]
 
 
@@ -750,7 +752,11 @@ def test_what_one_person_may_sign_can_be_counted_apart_and_a_return_never_counts
         connection.execute(update(execution).values(digest=signed.digest))
     since = change_store.clock.now() - SECOND
     assert counts == [
-        len(change_store.list_other_execution_times("prod", "", since=since, counted=counted))
+        len(
+            change_store.list_other_execution_times(
+                "prod", "", since=since, counted=CountedChanges(counted, is_built_in=True)
+            )
+        )
         for counted in ("all", "confined", "others")
     ]
 

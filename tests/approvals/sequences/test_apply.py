@@ -201,7 +201,9 @@ def test_workloads_share_one_stability_window(gate):
     for name in names:
         gate.board.workload(name)
         ready = {"phase": "Running", "conditions": [{"type": "Ready", "status": "True"}]}
-        gate.board.put("pods", "shop", name, kind="Pod", metadata={"labels": {"app": name}}, status=ready)
+        owner = {"kind": "ReplicaSet", "name": f"{name}-1", "controller": True}
+        metadata = {"labels": {"app": name, "pod-template-hash": "1"}, "ownerReferences": [owner]}
+        gate.board.put("pods", "shop", name, kind="Pod", metadata=metadata, status=ready)
     template = {"spec": {"template": {"metadata": {"annotations": {"a": "b"}}}}}
     steps = [build_step("patch-object", kind="Deployment", name=name, fields=template) for name in names]
     change = gate.approve_change(request_apply(gate, *steps))
@@ -222,7 +224,7 @@ def test_the_built_in_hourly_cap_counts_an_apply_once(gate):
 @pytest.mark.parametrize(
     "changes",
     [
-        {"caps": [{"name": "few", "actions": ["create-object"], "executions_per_hour": 2}]},
+        {"caps": [{"name": "few", "namespaces": ["shop"], "executions_per_hour": 2}]},
         {"defaults": {"executions_per_hour": 2}},
     ],
 )
