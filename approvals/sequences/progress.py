@@ -8,6 +8,7 @@ from typing import Literal
 
 from pydantic import JsonValue
 
+from interlock.core.formats.json_view import view_json
 from interlock.approvals.clusters.job_endings import EndedJob
 from interlock.approvals.clusters.ownership import RESUME_ACTION
 from interlock.approvals.contract.model import BINDING_ARG, Preconditions, UndoRequest, WriteIntent
@@ -124,9 +125,22 @@ def build_sequence_undo(steps: Sequence[SequenceStep], records: Sequence[StepPro
     reason = "; ".join(reasons)
     if not requests:
         return UndoRequest(None, reason=reason or "a restart leaves nothing to undo")
+    cluster = steps[0].args.cluster
+    if steps[0].is_named_by_object:
+        return UndoRequest(APPLY_ACTION, {"cluster": cluster, "steps": _order_object_undos([*requests.values()])}, reason)
     undo_steps = [*reversed(requests.values()), *restarts.values()]
-    action = APPLY_ACTION if steps[0].is_named_by_object else SEQUENCE_ACTION
-    return UndoRequest(action, {"cluster": steps[0].args.cluster, "steps": undo_steps}, reason)
+    return UndoRequest(SEQUENCE_ACTION, {"cluster": cluster, "steps": undo_steps}, reason)
+
+
+def _order_object_undos(undo_steps: Sequence[JsonValue]) -> list[JsonValue]:
+    """Edits keep their order, so that pods start after their configuration is back. The rest is reversed."""
+    creations: list[JsonValue] = []
+    edits: list[JsonValue] = []
+    deletions: list[JsonValue] = []
+    for step in undo_steps:
+        action = view_json(step).get_text("action")
+        {"create-object": creations, "delete-object": deletions}.get(action, edits).append(step)
+    return [*reversed(creations), *edits, *reversed(deletions)]
 
 
 def _is_resumption(step: JsonValue) -> bool:

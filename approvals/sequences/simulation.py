@@ -34,6 +34,11 @@ from interlock.core.formats.mappings import nest_mapping
 
 ObjectKey = tuple[str, str, str]
 """The resource's full name, the namespace and the name."""
+_OTHER_SPELLING_BY_RESOURCE = {
+    "serviceaccounts": "serviceaccount",
+    # The server reports the missing Role of a binding under the resource of the request.
+    "roles.rbac.authorization.k8s.io": "rolebindings.rbac.authorization.k8s.io",
+}
 
 
 class SimulatedCluster:
@@ -186,8 +191,7 @@ class CumulativePreviewer:
     def _lacks_created_object(self, error: ApiStatusError, namespace: str) -> bool:
         """Return whether the server's refusal says that an object is missing which an earlier step creates."""
         for resource, created_namespace, name in self._cluster.created_keys:
-            # The admission of a pod says `serviceaccount "x" not found`. Other refusals name the resource.
-            spellings = (resource, resource.removesuffix("s"))
+            spellings = (resource, _OTHER_SPELLING_BY_RESOURCE.get(resource, resource))
             is_named = any(f' {word} "{name}" not found' in f" {error.message}" for word in spellings)
             if is_named and created_namespace in ("", namespace):
                 return True
