@@ -12,7 +12,7 @@ nav:
   - Start: [start/demo.md, start/your-cluster.md, start/install.md, start/settings.md]
   - Guides:
       - Find a cause: [guides/questions.md, guides/alerts.md, guides/sql.md, guides/watches.md, guides/recordings.md, guides/coding-agents.md, guides/customize.md, guides/plugins.md]
-      - Make a change: [guides/fixes.md, guides/approvals.md, guides/edits.md, guides/commands.md, guides/ends.md, guides/tasks.md, guides/requests.md, guides/pull-requests.md]
+      - Make a change: [guides/fixes.md, guides/approvals.md, guides/edits.md, guides/manifests.md, guides/commands.md, guides/ends.md, guides/tasks.md, guides/requests.md, guides/pull-requests.md]
       - Work with code: [guides/code.md, guides/drafts.md, guides/reviews.md, guides/review-in-ci.md, guides/terraform.md, guides/terraform-plans.md]
   - Connect: [connect/integrations.md, connect/connection-options.md, connect/models.md, connect/slack.md, connect/runbooks.md, connect/logs.md, connect/log-stores.md, connect/metrics.md, connect/traces.md, connect/databases.md, connect/delivery.md, connect/clouds.md, connect/platforms.md, connect/mcp-servers.md]
   - Operate: [operate/service.md, operate/clusters.md, operate/upgrade.md, operate/security-fixes.md, operate/sign-in.md, operate/starting-policy.md, operate/policy.md, operate/connections.md, operate/troubleshooting.md]

@@ -8,13 +8,13 @@ from typing import Literal
 
 from pydantic import JsonValue
 
-from interlock.core.formats.json_view import view_json
 from interlock.approvals.clusters.job_endings import EndedJob
 from interlock.approvals.clusters.ownership import RESUME_ACTION
 from interlock.approvals.contract.model import BINDING_ARG, Preconditions, UndoRequest, WriteIntent
 from interlock.approvals.edit_settings import NAMESPACES
 from interlock.approvals.sequences.arguments import APPLY_ACTION, SEQUENCE_ACTION, SequenceStep
 from interlock.approvals.sequences.preview import StepPreview
+from interlock.core.formats.json_view import view_json
 
 Stage = Literal["not started", "sending", "not made", "made", "done", "failed"]
 _DESCRIPTION_BY_STAGE: Mapping[Stage, str] = {
@@ -127,7 +127,9 @@ def build_sequence_undo(steps: Sequence[SequenceStep], records: Sequence[StepPro
         return UndoRequest(None, reason=reason or "a restart leaves nothing to undo")
     cluster = steps[0].args.cluster
     if steps[0].is_named_by_object:
-        return UndoRequest(APPLY_ACTION, {"cluster": cluster, "steps": _order_object_undos([*requests.values()])}, reason)
+        return UndoRequest(
+            APPLY_ACTION, {"cluster": cluster, "steps": _order_object_undos([*requests.values()])}, reason
+        )
     undo_steps = [*reversed(requests.values()), *restarts.values()]
     return UndoRequest(SEQUENCE_ACTION, {"cluster": cluster, "steps": undo_steps}, reason)
 

@@ -41,7 +41,7 @@ def test_every_action_says_what_it_is_and_refuses_unknown_arguments(name: str) -
     assert all(field.description for field in action.args.model_fields.values())
 
 
-def test_only_exec_takes_a_command_and_no_action_takes_a_raw_request() -> None:
+def test_only_exec_takes_a_command_only_apply_a_manifest_and_no_action_takes_a_raw_request() -> None:
     forbidden = {
         "command",
         "cmd",
@@ -56,7 +56,7 @@ def test_only_exec_takes_a_command_and_no_action_takes_a_raw_request() -> None:
         "url",
     }
     for action in load_all_actions().values():
-        expected_names = {"command"} if action.name == "exec" else set()
+        expected_names = {"exec": {"command"}, "apply": {"manifest"}}.get(action.name, set())
         assert forbidden & set(action.args.model_fields) == expected_names, action.name
 
 

@@ -97,6 +97,7 @@ BINDING_EDITS = {
     "set-resources": [edit_web(MEMORY, "resources"), ROLLOUT_EDITS[1]],
     "silence": [],
     "silence-expire": [],
+    "apply": SETTINGS_EDITS,
     "steps": [*SETTINGS_EDITS, edit_web({"replicas": 4}, "spec.replicas (step 2)")],
     "uncordon": [build_edit("nodes", "cordoned", {"spec": {"unschedulable": None}}, "already as asked", "")],
 }

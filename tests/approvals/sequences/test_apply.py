@@ -109,10 +109,19 @@ def test_one_refused_object_refuses_the_manifest_and_is_named(gate, fields, refu
 def test_the_undo_of_many_objects_needs_no_setting(gate):
     objects_before = set(gate.board.objects)
     change = gate.run_change(
-        request_apply(gate, build_scaling("web"), build_edit_step("new"), *(build_creation(f"a{number}") for number in range(9)))
+        request_apply(
+            gate,
+            build_scaling("web"),
+            build_edit_step("new"),
+            *(build_creation(f"a{number}") for number in range(9)),
+        )
     )
     undo = gate.request_undo(change)
-    assert list_headings(undo)[:3] == ["change ConfigMap shop/settings", "change Deployment shop/web", "delete ConfigMap shop/a8"]
+    assert list_headings(undo)[:3] == [
+        "change ConfigMap shop/settings",
+        "change Deployment shop/web",
+        "delete ConfigMap shop/a8",
+    ]
     assert gate.run_change(undo).state == "SUCCEEDED"
     assert set(gate.board.objects) == objects_before
     assert gate.board.objects[CONFIG]["data"] == {"mode": "old"}
@@ -185,7 +194,9 @@ def test_a_binding_may_need_a_new_role_and_a_pod_a_new_account(gate, needed_kind
     open_connection = gate.open_connection
     gate.open_connection = lambda cluster: replace(open_connection(cluster), previewer=DryRuns(gate.board))
     open_places(gate, "prod/shop")
-    change = request_apply(gate, build_creation("b", kind, metadata={}), build_creation("a", needed_kind, metadata={}))
+    change = request_apply(
+        gate, build_creation("b", kind, metadata={}), build_creation("a", needed_kind, metadata={})
+    )
     assert [object_diff.is_previewed for object_diff in change.card.objects] == [True, False]
 
 

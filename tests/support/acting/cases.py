@@ -188,6 +188,7 @@ ELSEWHERE = {
     "patch-object": "edits/test_real_server",
     "create-object": "edits/test_real_server",
     "delete-object": "edits/test_real_server",
+    "apply": "sequences/test_apply",
     "drain": "test_drain",
     **dict.fromkeys(("end-change", "gitops-pause", "gitops-resume", "keep-change"), "test_ends"),
     "exec": "test_exec",

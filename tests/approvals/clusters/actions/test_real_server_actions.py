@@ -65,7 +65,7 @@ IN_A_CLUSTER = [
     name
     for name in list_plain_actions()
     if not name.endswith("-object")
-    and not name.startswith(("pull-request", "rerun-job", "restore-version", "run-task", "steps"))
+    and not name.startswith(("apply", "pull-request", "rerun-job", "restore-version", "run-task", "steps"))
 ]
 """Pull requests have `prove-pull-requests`, a restore has `lab-history`, and tasks and steps have `lab-tasks`."""
 HEAD = f"{'action':<25} {'risk':<7} {'states':<20} {'verified':<9} {'inverse':<38} {'wall s':>6}"
