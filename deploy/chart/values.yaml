@@ -52,6 +52,7 @@ approvals:                      # the service that previews, takes decisions and
   strictNamespaces: false       # also refuse tasks and pull requests for other namespaces, and name the limit in each refusal; a moved pilot has it
   alertmanager: {}              # {url: ...}: where approved silences are made; a pilot or strictNamespaces limits them to its namespaces
   # Object edits, with their role and admission policy: {startingSet: true}, and the keys of docs/guides/edits.md. Needs Kubernetes 1.30.
+  # {open: [local/shop], api_groups: [serving.kserve.io]} lets people sign any change in the namespace shop; local/* opens the cluster.
   edits: {}
   # Where pull requests are opened; only this service gets the tokens. NAME: {kind: github, repositories: [acme/gitops], secret: team,
   # secretKey: NAME-write-token, readSecretKey: ""}, and the other keys of docs/guides/pull-requests.md

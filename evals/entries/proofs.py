@@ -142,6 +142,14 @@ PROOFS = (
     ),
     Entry(
         "proof",
+        "lab-fence",
+        "In the lab: the executor's credential writes what is open, and neither reads a Secret nor writes the rest",
+        "evals.lab.fence",
+        written_by=A_MODEL,
+        judged_by="a program",
+    ),
+    Entry(
+        "proof",
         "lab-returns",
         "In the lab: a pause of Argo CD and a scale-up go back, through a killed executor and past a colleague's edit",
         "evals.lab.returns",

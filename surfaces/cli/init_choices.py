@@ -59,7 +59,7 @@ def collect_init_choices(
     if model and not is_interactive:
         click.echo("     hint: agent.read_pictures lets the model read screenshots, which cannot be redacted")
     prices = _ask_model_price(model, is_interactive=is_interactive) if model else {}
-    sources = search.find_sources(_build_cluster_settings(selected_clusters, plugins))
+    sources = search.find_sources(build_cluster_settings(selected_clusters, plugins))
     folders: tuple[Path, ...] = ()
     if not search.for_chart:
         for forge in sources.forges:
@@ -102,9 +102,9 @@ def _parse_price(text: str) -> dict[str, JsonValue]:
     return {"input": float(match[1]), "output": float(match[2])}
 
 
-def _build_cluster_settings(clusters: Sequence[FoundCluster], plugins: list[str]) -> ClustersSettings:
+def build_cluster_settings(clusters: Sequence[FoundCluster], plugins: Sequence[str]) -> ClustersSettings:
     named_clusters = {cluster.name: ClusterSettings(context=cluster.context) for cluster in clusters}
-    return ClustersSettings(named=named_clusters, exec_plugins=plugins)
+    return ClustersSettings(named=named_clusters, exec_plugins=[*plugins])
 
 
 def _find_and_print_folders(output: Path) -> tuple[Path, ...]:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 import sys
 import textwrap
 from collections.abc import Sequence
@@ -11,6 +12,7 @@ import yaml
 from pydantic import JsonValue
 
 from interlock.core.errors import BadInput
+from interlock.core.formats.json_view import JsonView
 from interlock.core.formats.mappings import merge_mappings, nest_mapping
 from interlock.core.own_files.mistakes import RepeatedKey, collect_mistakes
 from interlock.core.own_files.reader import parse_own_yaml
@@ -37,7 +39,23 @@ def insert_settings(old_text: str, path: Sequence[str], keys: Document) -> str:
     """Insert new keys below `path`. Raises BadInput if any other setting would change, as through an alias."""
     expected_settings = merge_mappings(parse_settings_text(old_text), nest_mapping(path, keys))
     text = "".join(f"{line}\n" for line in old_text.splitlines())
-    text = _insert_keys(text, path, keys)
+    return _require_settings(_insert_keys(text, path, keys), expected_settings, path, keys)
+
+
+def extend_list_setting(old_text: str, path: Sequence[str], entries: list[JsonValue]) -> str:
+    """Put entries at the start of the list at `path`, which may be absent. Raises BadInput as `insert_settings` does."""
+    *parent_path, key = path
+    old_settings = parse_settings_text(old_text)
+    old_entries = JsonView(old_settings).get_value(*path)
+    if not isinstance(old_entries, list):
+        return insert_settings(old_text, parent_path, {key: entries})
+    keys: Document = {key: entries + old_entries}
+    expected_settings = merge_mappings(old_settings, nest_mapping(parent_path, keys))
+    text = "".join(f"{line}\n" for line in old_text.splitlines())
+    return _require_settings(_insert_entries(text, path, entries), expected_settings, parent_path, keys)
+
+
+def _require_settings(text: str, expected_settings: Document, path: Sequence[str], keys: Document) -> str:
     with suppress(BadInput):
         if parse_settings_text(text) == expected_settings:
             return text
@@ -45,6 +63,21 @@ def insert_settings(old_text: str, path: Sequence[str], keys: Document) -> str:
         "the layout of the settings file does not allow an insertion",
         hint=f"add this under `{'.'.join(path)}` yourself:\n{_render_block(keys)}",
     )
+
+
+def _insert_entries(text: str, path: Sequence[str], entries: list[JsonValue]) -> str:
+    node = yaml.compose(text, yaml.SafeLoader)
+    for name in path:
+        node = next((value for key, value in node.value if key.value == name), None)
+        if node is None:  # The list comes from a merged mapping.
+            return text
+    if node.flow_style:
+        position = text.index("[", node.start_mark.index) + 1
+        addition = ", ".join(map(json.dumps, entries)) + (", " if node.value else "")
+    else:
+        position = node.start_mark.index
+        addition = "".join(f"- {json.dumps(entry)}\n{' ' * node.start_mark.column}" for entry in entries)
+    return text[:position] + addition + text[position:]
 
 
 def _insert_keys(text: str, path: Sequence[str], keys: Document) -> str:

@@ -20,6 +20,7 @@ from interlock.agent.setup.doctor.audiences import check_declared_audiences
 from interlock.agent.setup.doctor.endings import check_ends
 from interlock.agent.setup.doctor.forges import check_forge_health
 from interlock.agent.setup.doctor.integrations import check_integrations
+from interlock.agent.setup.doctor.open_places import check_open_places
 from interlock.agent.setup.doctor.own_files import check_own_files
 from interlock.agent.setup.doctor.pilot import check_pilot
 from interlock.agent.setup.doctor.restrictions import check_restrictions
@@ -254,6 +255,7 @@ def _check_approvals_setup(runtime: SourceServices, *, is_demo: bool) -> Iterato
     else:
         yield Health("changes", "warn", "no cluster may be changed", "name one in approvals.clusters")
     yield from check_pilot(approvals_settings)
+    yield from check_open_places(runtime)
     yield from check_press_rule(settings)
     yield from check_starting_policy(settings)
     yield from check_team_rights(settings)

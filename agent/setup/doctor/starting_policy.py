@@ -67,8 +67,7 @@ def check_team_rights(settings: Settings) -> Iterator[Health]:
             yield Health("not production", "ok", f"in {place}, one of {', '.join(place.groups)} signs alone")
     is_set_by_line = {
         "changes.not_production: [{cluster: NAME, namespace: NAME, groups: [NAME]}]": switches.not_production,
-        "approvals.edits.image_prefixes: [REGISTRY/]": approvals.edits.image_prefixes,
-        "approvals.edits.rerun_jobs: true": approvals.edits.rerun_jobs,
+        "approvals.edits.open: [CLUSTER/NAMESPACE]": approvals.edits.open,
         "approvals.edits.gitops_pause: true": approvals.edits.gitops_pause,
     }
     if missing_lines := [line for line, is_set in is_set_by_line.items() if not is_set]:

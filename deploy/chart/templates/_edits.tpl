@@ -18,5 +18,12 @@
 {{- end }}
 {{- $_ := set $edits "kinds" $kinds }}
 {{- $_ := set $edits "protected_namespaces" (append $edits.protected_namespaces .Release.Namespace | uniq) }}
+{{- range $group := $edits.api_groups }}
+{{- range $file.forbidden_groups }}
+{{- if hasSuffix (printf ".%s" .) (printf ".%s" $group) }}
+{{- fail (printf "%s can never be granted: remove it from approvals.edits.api_groups" $group) }}
+{{- end }}
+{{- end }}
+{{- end }}
 {{- toJson $edits }}
 {{- end }}

@@ -79,6 +79,21 @@
 {{- end }}
 {{- end }}
 {{- end }}
+{{- $edits := include "interlock.edits" $ | fromJson }}
+{{- $changedClusters := dig "approvals" "clusters" dict (.approvals.settings | default dict) | keys | concat (list .cluster) | uniq | sortAlpha }}
+{{- $writableNamespaces := include "interlock.writableNamespaces" $ | fromJsonArray | compact }}
+{{- range $place := $edits.open }}
+{{- $cluster := regexReplaceAll "/[^/]*$" $place "" }}
+{{- if not (has $cluster $changedClusters) }}
+{{- fail (printf "%s in approvals.edits.open names no cluster for changes: write one of %s" $place (join ", " $changedClusters)) }}
+{{- else if has (base $place) $edits.protected_namespaces }}
+{{- fail (printf "%s is protected: remove it from approvals.edits.open" $place) }}
+{{- else if and (eq (base $place) "*") (not $.Values.approvals.host) }}
+{{- fail (printf "opening %s needs the split installation: name single namespaces in approvals.edits.open, or set approvals.host" $place) }}
+{{- else if and (eq $cluster $.Values.cluster) $writableNamespaces (not (has (base $place) $writableNamespaces)) }}
+{{- fail (printf "%s in approvals.edits.open is outside pilot.namespaces or approvals.namespaces: remove it, or widen that limit" $place) }}
+{{- end }}
+{{- end }}
 {{- if and .ingress.clusterIssuer .ingress.tlsSecret }}
 {{- fail "set ingress.clusterIssuer or ingress.tlsSecret, not both" }}
 {{- end }}

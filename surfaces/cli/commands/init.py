@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 import sys
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from pathlib import Path
 from typing import Unpack
 
@@ -24,6 +24,7 @@ _WRITE_ACCOUNT = "interlock/interlock-approvals"
     "  interlock init --team ops.example.com --pilot shop --image IMAGE --build --issuer URL --approvers sre --slack\n"
     "  interlock init --team ops.example.com --image IMAGE --build --postgres URL --issuer URL --approvers sre\n"
     "  interlock init --edits\n"
+    "  interlock init --edits --open shop --open staging\n"
     "  interlock init --terraform --login git.example.com/ops=GIT_TOKEN\n"
     "  interlock init --yes --model ollama:qwen3 --output ~/.config/interlock/interlock.yaml"
 )
@@ -71,6 +72,20 @@ _WRITE_ACCOUNT = "interlock/interlock-approvals"
     help="Only add a starting set as `approvals.edits` if there is none, and write its role and admission policy.",
 )
 @click.option(
+    "--open",
+    "open_names",
+    multiple=True,
+    metavar="NAMESPACE",
+    help="With --team or --edits: let people approve any change in this namespace, and commands in its pods. "
+    "With several clusters, write CLUSTER/NAMESPACE (repeatable).",
+)
+@click.option(
+    "--open-cluster",
+    is_flag=True,
+    help="With --team or --edits: open every namespace that is not protected, and let people approve creating and "
+    "deleting namespaces. It needs the split installation or solo mode.",
+)
+@click.option(
     "--tasks",
     "task_image",
     default="",
@@ -108,6 +123,8 @@ def init(
     mirror: Path | None,
     registry: str,
     edits: bool,
+    open_names: tuple[str, ...],
+    open_cluster: bool,
     task_image: str,
     account: str,
     namespaces: tuple[str, ...],
@@ -122,6 +139,7 @@ def init(
     runs the doctor. It searches the current folder and its subfolders. The file contains no secrets. A hosted model is used
     only if you choose one, at the prompt or with --model.
     """
+    from interlock.approvals.edit_settings import EVERY_NAMESPACE
     from interlock.surfaces.cli.code_settings import add_code_settings
     from interlock.surfaces.cli.commands.doctor import doctor
     from interlock.surfaces.cli.discovery.search import SourceSearch
@@ -130,9 +148,11 @@ def init(
     from interlock.surfaces.cli.init_choices import collect_init_choices
 
     _validate_option_groups(context.params)
+    if open_cluster:
+        open_names += (EVERY_NAMESPACE,)
     team_setup = None
     if team_flags["domain"]:
-        team_setup = TeamSetup.from_flags(team_flags, tenant)
+        team_setup = TeamSetup.from_flags(team_flags, tenant, open_names)
         if context.get_parameter_source("output") is click.core.ParameterSource.DEFAULT:
             output = Path("values.yaml")
     is_interactive = not yes and sys.stdin.isatty()
@@ -152,7 +172,9 @@ def init(
         _write_task_setup(output, existing_file, task_image)
         return
     if edits:
-        _write_edit_setup(output, existing_file, account or _WRITE_ACCOUNT)
+        _write_edit_setup(
+            output, existing_file, account or _WRITE_ACCOUNT, open_names, is_interactive=is_interactive
+        )
         return
     if (
         existing_file
@@ -187,6 +209,8 @@ def _validate_option_groups(options: Mapping[str, object]) -> None:
         raise click.UsageError("Run --team, --edits, --tasks and --terraform one after the other.")
     if options["account"] and not options["edits"]:
         raise click.UsageError("--account goes with --edits.")
+    if given_options & {"open_names", "open_cluster"} and not given_options & {"edits", "domain"}:
+        raise click.UsageError("--open and --open-cluster go with --team or --edits.")
     if given_options & {"logins", "mirror", "registry"} and not options["terraform"]:
         raise click.UsageError("--login, --mirror and --registry go with --terraform.")
     team_options = given_options & TeamFlags.__required_keys__
@@ -211,22 +235,31 @@ def _write_task_setup(output: Path, existing_file: Path | None, image: str) -> N
     _print_hint_if_changes_are_off(output)
 
 
-def _write_edit_setup(output: Path, existing_file: Path | None, account: str) -> None:
-    from interlock.surfaces.cli.edit_setup import build_edit_setup
+def _write_edit_setup(
+    output: Path, existing_file: Path | None, account: str, open_names: Sequence[str], *, is_interactive: bool
+) -> None:
+    from interlock.core.formats.text_file import read_text_file
+    from interlock.surfaces.cli.edit_setup import build_edit_setup, list_dropped_objects
 
-    setup = build_edit_setup(existing_file, account)
+    setup = build_edit_setup(existing_file, account, open_names, is_interactive=is_interactive)
     if setup.settings_text:
         write_settings_with_backup(output, setup.settings_text, existing_file)
         click.echo(
             f"added {', '.join(setup.added_keys)} to {output}; after you change the edits, run this command again"
         )
-    manifest_file = output.with_name("interlock-edits.yaml")
-    write_settings_with_backup(
-        manifest_file, setup.manifest_text, manifest_file if manifest_file.exists() else None
-    )
-    click.echo(
-        f"wrote the role and the admission policy for {account}\n\nnext: kubectl apply -f {manifest_file}"
-    )
+    steps = []
+    for manifests in setup.manifest_files:
+        path = output.with_name(manifests.name)
+        old_path = path if path.exists() else None
+        old_text = read_text_file(path, "manifest file", may_be_empty=True) if old_path else ""
+        write_settings_with_backup(path, manifests.text, old_path)
+        prefix = f"next, in {manifests.cluster}:" if manifests.cluster else "next:"
+        # A role that stayed bound would outlive the policy's limits on it.
+        steps += [
+            f"{prefix} kubectl delete {name}" for name in list_dropped_objects(old_text, manifests.text)
+        ]
+        steps.append(f"{prefix} kubectl apply -f {path}")
+    click.echo("\n".join([f"wrote the role and the admission policy for {account}\n", *steps]))
     _print_hint_if_changes_are_off(output)
 
 

@@ -22,7 +22,7 @@ _HASH_LENGTH = 6
 def validate_writable_namespaces(namespaces: Sequence[str], option: str) -> None:
     """Raise BadInput if the option names a malformed or protected namespace."""
     for namespace in namespaces:
-        if not _is_namespace_name(namespace):
+        if not is_namespace_name(namespace):
             raise BadInput(f"{option} takes the name of one namespace", hint="repeat it for more")
         if namespace in EditSettings().protected_namespaces:
             raise BadInput(f"{option} cannot name {namespace}, which is a protected namespace")
@@ -46,14 +46,14 @@ def describe_helm_rollback(namespaces: Sequence[str], sources: DiscoveredSources
     candidates = [
         namespace
         for namespace in sources.helm_namespaces
-        if namespace not in excluded_namespaces and _is_namespace_name(namespace)
+        if namespace not in excluded_namespaces and is_namespace_name(namespace)
     ]
     if candidates and not obstacle:
         yield f"Helm releases: in {join_first_names(candidates, 10)}"
         yield f"     hint: to let people approve `helm rollback` there, add --helm-rollback {candidates[0]}"
 
 
-def _is_namespace_name(text: str) -> bool:
+def is_namespace_name(text: str) -> bool:
     return bool(re.fullmatch(r"[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?", text))
 
 

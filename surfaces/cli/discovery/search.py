@@ -77,7 +77,7 @@ class SourceSearch:
         for name in clusters.named:
             click.echo(f"looking for services in {name}")
             try:
-                with closing(_open_cluster_reader(name, clusters)) as reader:
+                with closing(open_cluster_reader(name, clusters)) as reader:
                     if self.for_chart:
                         cluster_version = reader.version()
                     services = self._list_objects(reader, "services")
@@ -93,7 +93,7 @@ class SourceSearch:
                                 entry.name for entry in reader.list_metadata("namespaces").objects
                             )
             except InterlockError as error:
-                _print_outside_text(f"not read: {name}: {error.message}")
+                print_outside_text(f"not read: {name}: {error.message}")
         forges = group_repositories(deployers, self.forge_kind)
         for forge in forges:
             _print_forge(forge)
@@ -133,7 +133,7 @@ class SourceSearch:
             try:
                 listing = reader.list_objects(resource, namespace or None, limit=_MAX_OBJECTS)
             except Forbidden as error:
-                _print_outside_text(f"not read: {error.message}; name your namespaces with --namespace")
+                print_outside_text(f"not read: {error.message}; name your namespaces with --namespace")
                 continue
             if listing.warnings or not listing.complete:
                 click.echo(f"not read: some {resource}; name the namespaces to search with --namespace")
@@ -141,7 +141,7 @@ class SourceSearch:
         return objects
 
 
-def _open_cluster_reader(name: str, clusters: ClustersSettings) -> ClusterReader:
+def open_cluster_reader(name: str, clusters: ClustersSettings) -> ClusterReader:
     transport, namespace = build_cluster_transport(name, clusters.named[name], clusters, None, os.environ)
     return ClusterReader(name, PermittedTransport(transport, [namespace] if namespace else []))
 
@@ -159,7 +159,7 @@ def _find_stores(
         stores = list(pool.map(choose_store, groups[:_MAX_STORES]))
     for store in stores:
         result = f"is left out: {store.problem}" if store.problem else "answers"
-        _print_outside_text(f"{store.kind.name}: {store.url} {result}")
+        print_outside_text(f"{store.kind.name}: {store.url} {result}")
         if store.problem and store.kind.has_tenants and not tenant:
             click.echo("     hint: if it has tenants, name yours with --tenant")
     return stores
@@ -171,7 +171,7 @@ def _choose_ingress_class(reader: ClusterReader) -> str:
     if any(entry.annotations.get(_DEFAULT_CLASS_ANNOTATION) == "true" for entry in classes):
         return ""
     names = [entry.name for entry in classes]
-    _print_outside_text(f"ingress classes: {', '.join(names) or 'none'}")
+    print_outside_text(f"ingress classes: {', '.join(names) or 'none'}")
     if len(names) == 1:
         return names[0]
     click.echo("     hint: there is no default class, so set ingress.className in the values")
@@ -186,5 +186,5 @@ def _print_forge(forge: DiscoveredForge) -> None:
         click.echo("     hint: to use them, name the kind of this host with --forge")
 
 
-def _print_outside_text(text: str) -> None:
+def print_outside_text(text: str) -> None:
     click.echo("".join(filter(str.isprintable, Redactor().clean_text(text))))

@@ -135,10 +135,12 @@ _OPTIONS = (
         "--image-prefix",
         multiple=True,
         metavar="PREFIX",
-        help="With --team: let people approve new images whose names start with this (repeatable).",
+        help="With --team: let people approve new images whose names start with this. In an open namespace, it refuses all others (repeatable).",
     ),
     click.option(
-        "--rerun-jobs", is_flag=True, help="With --team: let people approve reruns of finished Jobs."
+        "--rerun-jobs",
+        is_flag=True,
+        help="With --team: let people approve reruns of finished Jobs outside the open namespaces too.",
     ),
     click.option(
         "--gitops-pause",

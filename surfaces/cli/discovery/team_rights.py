@@ -1,4 +1,6 @@
-"""The rights that `init --team` offers: places that are not production, new images, reruns and the GitOps pause.
+"""The rights that `init --team` offers: open namespaces, places that are not production, and the GitOps pause.
+
+New images and reruns have only an option, because an open namespace includes them.
 
 Guarantee: each is written only after its option or an answer. Values that are written again are asked nothing.
 """
@@ -7,7 +9,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Callable, Iterator, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 
 import click
 from pydantic import JsonValue
@@ -16,6 +18,7 @@ from interlock.approvals.edit_settings import EditSettings
 from interlock.core.errors import BadInput
 from interlock.core.formats.json_view import JsonView, view_json
 from interlock.surfaces.cli.discovery.helm_rollback import validate_writable_namespaces
+from interlock.surfaces.cli.discovery.opening import ListAdditions, OpeningLimits
 
 _PLACE_PATTERN = re.compile(r"(?:(?P<cluster>[^=*?\[]+)/)?(?P<namespace>[^/=]+)(?:=(?P<group>.+))?")
 _WHOLE_CLUSTER = "*"
@@ -29,6 +32,9 @@ class TeamRights:
     image_prefixes: Sequence[str] = ()
     reruns_jobs: bool = False
     pauses_gitops: bool = False
+    open_names: Sequence[str] = ()
+    opening: ListAdditions = field(default_factory=dict)
+    """What `open_names` add to the values, once the cluster is read."""
 
     def __post_init__(self) -> None:
         for place in self.places:
@@ -66,6 +72,8 @@ class TeamRights:
             old_places = old_values.get_children("changes", "not_production")
             values["changes"] = {"not_production": _merge_places([*old_places, *places])}
         edits: dict[str, JsonValue] = {}
+        for key, entries in self.opening.items():
+            edits[key] = [*old_values.get_string_list("approvals", "edits", key), *entries]
         if self.image_prefixes:
             old_prefixes = old_values.get_string_list("approvals", "edits", "image_prefixes")
             edits["image_prefixes"] = [*dict.fromkeys((*old_prefixes, *self.image_prefixes))]
@@ -76,17 +84,16 @@ class TeamRights:
         return values | ({"approvals": {"edits": edits}} if edits else {})
 
 
-def ask_for_rights(rights: TeamRights, *, has_gitops: bool) -> TeamRights:
-    """Ask for each right that no option gave. An empty answer grants nothing."""
+def ask_for_rights(rights: TeamRights, limits: OpeningLimits | None, *, has_gitops: bool) -> TeamRights:
+    """Ask for each right that no option gave. An empty answer grants nothing. Without `limits`, nothing can be opened."""
+    if limits and not rights.open_names:
+        question = (
+            "Namespaces to open, where signed changes can do whatever their accounts and operators can do"
+        )
+        rights = replace(rights, open_names=_ask_for_list(question, limits.resolve_places))
     if not rights.places:
         question = "Namespaces that are not production, where one approver signs alone (NAMESPACE or NAMESPACE=GROUP)"
         rights = replace(rights, places=_ask_for_list(question, lambda words: TeamRights(places=words)))
-    if not rights.image_prefixes:
-        question = "Prefixes of the new images that people may roll out (such as registry.example.com/team/)"
-        prefixes = _ask_for_list(question, lambda words: TeamRights(image_prefixes=words))
-        rights = replace(rights, image_prefixes=prefixes)
-    if not rights.reruns_jobs:
-        rights = replace(rights, reruns_jobs=click.confirm("Let people approve reruns of finished Jobs?"))
     if has_gitops and not rights.pauses_gitops:
         question = "Let people approve a pause of Argo CD or Flux that ends by itself?"
         rights = replace(rights, pauses_gitops=click.confirm(question))
@@ -98,14 +105,13 @@ def describe_rights(values: JsonView, namespaces: Sequence[str]) -> Iterator[str
     edits = values.get_child("approvals", "edits")
     places = values.get_children("changes", "not_production")
     is_set_by_option = {
+        "--open NAMESPACE (any change can be signed there)": edits.get_value("open"),
         "--not-production NAMESPACE (one person signs there)": places or values.get_value("policyBundle"),
-        "--image-prefix REGISTRY/ (promote an image)": edits.get_value("image_prefixes"),
-        "--rerun-jobs": edits.get_value("rerun_jobs"),
         "--gitops-pause": edits.get_value("gitops_pause"),
     }
     if missing_options := [option for option, is_set in is_set_by_option.items() if not is_set]:
         yield f"off, unless you add the option: {', '.join(missing_options)}"
-    if edits.get_value("image_prefixes") and not (edits.get_value("startingSet") or edits.get_value("kinds")):
+    if edits.get_value("image_prefixes") and not any(map(edits.get_value, ("startingSet", "kinds", "open"))):
         yield "warning: a new image is an edit, so it also needs approvals.edits.startingSet: true"
     for place in places:
         namespace = place.get_text("namespace")

@@ -8,6 +8,7 @@ from pathlib import Path
 
 import click
 
+from interlock.approvals.edit_settings import NO_EDITS
 from interlock.core.errors import BadInput
 from interlock.core.formats.json_view import JsonView
 from interlock.surfaces.cli.discovery.alerts import SNIPPET_NAME, choose_alerts, read_alertmanager_snippet
@@ -15,6 +16,7 @@ from interlock.surfaces.cli.discovery.entra_steps import render_group_warning
 from interlock.surfaces.cli.discovery.helm_rollback import describe_helm_rollback
 from interlock.surfaces.cli.discovery.install_script import render_install_script
 from interlock.surfaces.cli.discovery.old_values import describe_value_changes, read_old_values
+from interlock.surfaces.cli.discovery.opening import OpeningLimits, prepare_opening
 from interlock.surfaces.cli.discovery.pilot import (
     describe_pilot,
     list_pilot_namespaces,
@@ -26,12 +28,13 @@ from interlock.surfaces.cli.discovery.planner_values import (
     build_planner_setup,
     open_terraform_clone,
 )
-from interlock.surfaces.cli.discovery.starting_policy import choose_starting_policy
+from interlock.surfaces.cli.discovery.starting_policy import choose_starting_policy, find_admission_obstacle
 from interlock.surfaces.cli.discovery.team import TeamOptions, build_knowledge_entries, render_team_values
 from interlock.surfaces.cli.discovery.team_flags import TeamFlags
 from interlock.surfaces.cli.discovery.team_rights import TeamRights, ask_for_rights, describe_rights
 from interlock.surfaces.cli.discovery.team_steps import render_remaining_steps
 from interlock.surfaces.cli.first_settings import InitChoices
+from interlock.surfaces.cli.init_choices import build_cluster_settings
 from interlock.surfaces.cli.settings_backup import write_settings_with_backup
 
 
@@ -43,7 +46,7 @@ class TeamSetup:
     clones: Sequence[TerraformClone]
 
     @classmethod
-    def from_flags(cls, flags: TeamFlags, tenant: str) -> TeamSetup:
+    def from_flags(cls, flags: TeamFlags, tenant: str, open_names: Sequence[str] = ()) -> TeamSetup:
         """Raises BadInput for a missing or malformed option."""
         clones = [open_terraform_clone(folder, flags["knowledge"]) for folder in flags["workspaces"]]
         team = TeamOptions(
@@ -73,6 +76,7 @@ class TeamSetup:
                 image_prefixes=flags["image_prefix"],
                 reruns_jobs=flags["rerun_jobs"],
                 pauses_gitops=flags["gitops_pause"],
+                open_names=open_names,
             ),
             tls_secret=flags["tls_secret"],
             cluster_issuer=flags["cert_manager"],
@@ -89,8 +93,7 @@ class TeamSetup:
         team = self.team if old_values is None else _apply_old_values(self.team, old_values)
         has_channel = old_values is not None and bool(old_values.get_value("settings", "alerts", "channel"))
         team = choose_alerts(team, choices.sources.forges, may_ask=is_interactive and not has_channel)
-        if is_interactive and old_values is None:
-            team = replace(team, rights=ask_for_rights(team.rights, has_gitops=bool(choices.sources.forges)))
+        team = replace(team, rights=_choose_rights(team, choices, old_values, is_interactive=is_interactive))
         if team.pilot_namespaces:
             choices = _drop_unused_forges(choices, team)
         else:
@@ -129,6 +132,40 @@ class TeamSetup:
             yield f'{actor} the image with --build-arg PROGRAMS="{programs}"'
         if not self.clones:
             yield "no Terraform plans: to get them, add --workspaces with a clone of your Terraform code"
+
+
+def _choose_rights(
+    team: TeamOptions, choices: InitChoices, old_values: JsonView | None, *, is_interactive: bool
+) -> TeamRights:
+    """Ask a new team for its rights, and read from the cluster what its open namespaces need."""
+    values = old_values or JsonView({})
+    limits = _find_opening_limits(team, choices.clusters[0].name, values)
+    rights = team.rights
+    if is_interactive and old_values is None:
+        can_open = not find_admission_obstacle(choices.sources.cluster_version)
+        rights = ask_for_rights(rights, limits if can_open else None, has_gitops=bool(choices.sources.forges))
+    opening = prepare_opening(
+        limits.resolve_places(rights.open_names),
+        limits,
+        build_cluster_settings(choices.clusters, choices.plugins),
+        old_edits=values.get_child("approvals", "edits"),
+        is_interactive=is_interactive,
+    )
+    return replace(rights, opening=opening)
+
+
+def _find_opening_limits(team: TeamOptions, cluster: str, old_values: JsonView) -> OpeningLimits:
+    writable_namespaces = (
+        team.pilot_namespaces
+        or old_values.get_string_list("pilot", "namespaces")
+        or old_values.get_string_list("approvals", "namespaces")
+    )
+    protected_namespaces = old_values.get_string_list("approvals", "edits", "protected_namespaces")
+    return OpeningLimits(
+        {cluster: writable_namespaces},
+        protected_namespaces or NO_EDITS.protected_namespaces,
+        can_open_cluster=not team.pilot_namespaces,
+    )
 
 
 def _apply_old_values(team: TeamOptions, old_values: JsonView) -> TeamOptions:

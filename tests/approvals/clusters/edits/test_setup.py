@@ -17,6 +17,12 @@ from interlock.core.errors import BadInput
 from interlock.surfaces.cli.commands.init import init
 from tests.support.chart import TEAM, render_release, run_helm
 
+PILOT = {"pilot": {"namespaces": ["shop"]}, "postgres": None, "replicas": 1}
+
+
+def drop_labels(manifests):
+    return [merge_fields(manifest, {"metadata": {"labels": None}}) for manifest in manifests]
+
 
 def build_values(edits):
     return json.dumps(merge_fields(yaml.safe_load(TEAM), {"approvals": {"edits": edits}}))
@@ -81,3 +87,35 @@ def test_the_chart_grants_edits_only_on_request_and_as_init_does():
             "never be granted"
             in run_helm("template", "interlock", values=build_values({"kinds": {kind: {}}})).stderr
         )
+
+
+@pytest.mark.system
+@pytest.mark.parametrize("places", [["prod/shop", "prod/blog"], ["prod/*", "prod/shop"]])
+def test_the_chart_opens_what_init_opens(places):
+    given = {"open": places, "api_groups": ["ray.io"], "debug_images": ["a:1"], "low_risk_commands": [["df"]]}
+    release = render_release(build_values(given))
+    section = yaml.safe_load(release.settings("approvals"))["approvals"]["edits"]
+    assert given.items() <= section.items()
+    edits = EditSettings.model_validate(section).select_cluster("prod")
+    name = "ops.interlock-edits"
+    chart_objects = [
+        manifest for manifest in release.objects if manifest["metadata"]["name"].startswith(name)
+    ]
+    init_objects = build_edit_manifests(edits, "ops", "interlock-approvals", name=name)
+    assert drop_labels(chart_objects) == drop_labels(init_objects)
+
+
+@pytest.mark.system
+@pytest.mark.parametrize(
+    ("values", "fix"),
+    [
+        ({"approvals": {"edits": {"open": ["mian/shop"]}}}, "write one of prod"),
+        ({"approvals": {"edits": {"open": ["prod/ops"]}}}, "is protected"),
+        ({"approvals": {"edits": {"open": ["prod/*"]}, "namespaces": ["shop"]}}, "widen that limit"),
+        ({"approvals": {"edits": {"api_groups": ["helm.toolkit.fluxcd.io"]}}}, "never be granted"),
+        (PILOT | {"approvals": {"host": "", "edits": {"open": ["prod/*"]}}}, "needs the split installation"),
+    ],
+)
+def test_the_chart_refuses_a_place_that_cannot_be_opened(values, fix):
+    merged_values = json.dumps(merge_fields(yaml.safe_load(TEAM), values))
+    assert fix in run_helm("template", "interlock", values=merged_values).stderr

@@ -19,6 +19,7 @@ from interlock.core.clusters.objects import KubeObject
 from interlock.core.clusters.settings import ClustersSettings
 from interlock.core.errors import BadInput
 from interlock.core.settings import Settings
+from interlock.surfaces.cli.discovery.opening import OpeningLimits
 from interlock.surfaces.cli.discovery.repositories import group_repositories
 from interlock.surfaces.cli.discovery.servers import describe_servers
 from interlock.surfaces.cli.discovery.starting_policy import choose_starting_policy
@@ -181,7 +182,7 @@ def test_further_rights_come_only_from_their_options_and_stay(interlock, tmp_pat
 
     for _ in range(2):
         result, values = run_init()
-        assert "--rerun-jobs, --gitops-pause" in result.out
+        assert "(one person signs there), --gitops-pause" in result.out
         assert "not_production" not in values["changes"]
         assert values["approvals"]["edits"] == {"startingSet": True}
     run_init(
@@ -193,7 +194,7 @@ def test_further_rights_come_only_from_their_options_and_stay(interlock, tmp_pat
     assert "no cluster is named tset" in run_init("--not-production=tset/*")[0].err
     run_init(f"--not-production={values['cluster']}/*=dev")
     result, values = run_init()
-    assert "unless you add" not in result.out
+    assert "the option: --open NAMESPACE (any change can be signed there)\n" in result.out
     assert values["changes"]["not_production"] == [
         {"cluster": values["cluster"], "namespace": "staging", "groups": ["sre", "dev", "qa"]},
         {"cluster": values["cluster"], "groups": ["sre", "dev"]},
@@ -204,6 +205,7 @@ def test_further_rights_come_only_from_their_options_and_stay(interlock, tmp_pat
         assert [health.detail for health in check_team_rights(settings)] == [
             f"in {values['cluster']}/staging, one of sre, dev, qa signs alone",
             "test lies in no configured cluster",
+            "off: approvals.edits.open",
         ]
 
 
@@ -216,11 +218,12 @@ def test_a_place_that_could_mean_more_than_it_says_is_refused(place):
 
 
 def test_an_empty_answer_grants_nothing_and_a_malformed_one_is_asked_again():
-    with CliRunner().isolation(input="\n" * 4):
-        assert ask_for_rights(TeamRights(), has_gitops=True) == TeamRights([], [])
-    with CliRunner().isolation(input="staging qa=dev\nregistry\nregistry/\ny\n"):
-        rights = ask_for_rights(TeamRights(), has_gitops=False)
-    assert rights == TeamRights(["staging", "qa=dev"], ["registry/"], reruns_jobs=True)
+    limits = OpeningLimits({"prod": ()}, ["kube-system"], can_open_cluster=False)
+    with CliRunner().isolation(input="\n" * 3):
+        assert ask_for_rights(TeamRights(), limits, has_gitops=True) == TeamRights([], open_names=[])
+    with CliRunner().isolation(input="kube-system\nshop\nstaging qa=dev\n"):
+        rights = ask_for_rights(TeamRights(), limits, has_gitops=False)
+    assert rights == TeamRights(["staging", "qa=dev"], open_names=["shop"])
 
 
 @pytest.mark.parametrize(
@@ -693,10 +696,9 @@ def test_answers_about_alerts_and_merges_equal_their_flags(interlock, tmp_path, 
         "--follow-merges=acme/shop",
         "--follow-merges=acme/fleet",
         "--not-production=staging",
-        "--rerun-jobs",
     )
     interlock(*options, *flags, "--output=flags.yaml")
-    monkeypatch.setattr(sys, "stdin", Terminal("\n\n\n#alerts\nC1\nsre\n\ny\nstaging\n\ny\n\n\n"))
+    monkeypatch.setattr(sys, "stdin", Terminal("\n\n\n#alerts\nC1\nsre\n\ny\n\nstaging\n\n\n"))
     output = interlock(*options).out
     assert (tmp_path / "values.yaml").read_text() == (tmp_path / "flags.yaml").read_text(), output
     slack = yaml.safe_load((tmp_path / "values.yaml").read_text())["settings"]["slack"]
