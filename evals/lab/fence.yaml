@@ -92,6 +92,7 @@ open_pods:
 writes:
   - [external address, false, create, services, {spec: {externalIPs: [192.0.2.1]}}]
   - [external address, false, patch, services, {spec: {externalIPs: [192.0.2.1]}}]
+  - [seccomp, false, patch, deployments.apps, {spec: {template: {spec: {securityContext: {seccompProfile: {type: Unconfined}}}}}}]
   - [AppArmor annotation, false, create, deployments.apps,
     {spec: {template: {metadata: {annotations: {container.apparmor.security.beta.kubernetes.io/app: unconfined}}}}}]
   - [listed host access, true, create, pods, {metadata: {name: listed}, spec: {hostPID: true}}]

@@ -84,6 +84,9 @@ def _list_changes() -> Iterator[tuple[str, str, Json]]:
     }
     for kind, fields in fields_by_kind.items():
         yield f"create {kind}", "create-object", build_args(kind, fields=fields)
+    command = {"namespace": OPEN_NAMESPACE, "name": "work", "command": ["df", "-h"]}
+    yield "run a command", "exec", command
+    yield "run it in an ephemeral container", "exec", command | {"image": _IMAGE}
     yield "rerun the Job", "rerun-job", {"namespace": OPEN_NAMESPACE, "name": "work"}
     yield (
         "remove a finalizer",

@@ -87,7 +87,7 @@ variables:
     expression: "variables.pods.map(p, [p] + p.map(key, p[key]).filter(part, type(part) == map))"
   - name: parts_with_node_access
     expression: >-
-      variables.pod_parts[1].filter(pod,
+      variables.pod_parts.map(parts, parts.filter(pod,
       ['hostNetwork', 'hostPID', 'hostIPC'].exists(key, key in pod && pod[key] == true)
       || (has(pod.externalIPs) && pod.externalIPs != variables.pods[0].?externalIPs.orValue([]))
       || (has(pod.volumes) && type(pod.volumes) == list && pod.volumes.exists(v, type(v) == map && has(v.hostPath)))
@@ -99,7 +99,7 @@ variables:
       || context.?windowsOptions.?hostProcess.orValue(false) == true || context.?seLinuxOptions.orValue({}) != {}
       || context.?procMount.orValue('') == 'Unmasked'
       || 'Unconfined' in [context.?seccompProfile.?type.orValue(''), context.?appArmorProfile.?type.orValue('')]
-      || context.?capabilities.?add.orValue([]).exists(name, name != 'NET_BIND_SERVICE')))))
+      || context.?capabilities.?add.orValue([]).exists(name, name != 'NET_BIND_SERVICE'))))))
   - name: unconfined_annotations
     expression: >-
       variables.templates.map(t, t.?metadata.?annotations.orValue(dyn({}))).map(annotations, annotations.filter(key,
@@ -107,7 +107,7 @@ variables:
       && annotations[key].lowerAscii() == 'unconfined'))
   - name: reaches_node
     expression: >-
-      variables.verb != 'delete' && (variables.parts_with_node_access.exists(part, !(part in variables.pod_parts[0]))
+      variables.verb != 'delete' && (variables.parts_with_node_access[1].exists(part, !(part in variables.pod_parts[0]))
       || variables.unconfined_annotations[1].exists(key, !(key in variables.unconfined_annotations[0]) || variables.pods[0] != variables.pods[1]))
       && ![string(request.name), '*'].exists(name, (variables.space + '/' + name) in variables.host_access)
   # Whether `approvals.edits.open` covers the request, as `EditSettings.opens_write` decides it.
@@ -133,11 +133,14 @@ validations:
       && !variables.objects[1].?stdin.orValue(false) && !variables.objects[1].?tty.orValue(false))
   - message: an ephemeral container needs an open namespace and an image of approvals.edits.debug_images, and has no input, terminal or access to the node
     expression: >-
-      variables.kind != 'pods/ephemeralcontainers' || (variables.is_open_space && size(variables.parts_with_node_access) == 0
+      variables.kind != 'pods/ephemeralcontainers' || (variables.is_open_space && size(variables.parts_with_node_access[1]) == 0
       && variables.containers[1].all(c, c in variables.containers[0]
       || (c.image in variables.debug_images && !c.?stdin.orValue(false) && !c.?tty.orValue(false))))
+  # For a listed kind that had such access before, the rule on `host_rights` below decides.
   - message: access to a node stays closed in an open namespace, and approvals.edits.host_access does not list this object
-    expression: "!variables.is_open_edit || variables.is_listed || !variables.reaches_node"
+    expression: >-
+      !variables.is_open_edit || !variables.reaches_node
+      || (variables.is_listed && size(variables.parts_with_node_access[0]) + size(variables.unconfined_annotations[0]) > 0)
   - message: an open namespace does not include Interlock's own pods, accounts, roles and bindings
     expression: >-
       !variables.is_open_edit || (!variables.accounts.exists(name, name.startsWith('interlock-task-'))

@@ -151,18 +151,18 @@ policy:
       ).join(''\n'').split(''\n'').filter(right, right != ''''))'}
   - {name: sync_policies, expression: 'variables.specs.map(s, s.?syncPolicy.orValue(dyn({})))'}
   - {name: pod_parts, expression: 'variables.pods.map(p, [p] + p.map(key, p[key]).filter(part, type(part) == map))'}
-  - {name: parts_with_node_access, expression: 'variables.pod_parts[1].filter(pod, [''hostNetwork'', ''hostPID'', ''hostIPC''].exists(key, key
-      in pod && pod[key] == true) || (has(pod.externalIPs) && pod.externalIPs != variables.pods[0].?externalIPs.orValue([])) || (has(pod.volumes)
+  - {name: parts_with_node_access, expression: 'variables.pod_parts.map(parts, parts.filter(pod, [''hostNetwork'', ''hostPID'', ''hostIPC''].exists(key,
+      key in pod && pod[key] == true) || (has(pod.externalIPs) && pod.externalIPs != variables.pods[0].?externalIPs.orValue([])) || (has(pod.volumes)
       && type(pod.volumes) == list && pod.volumes.exists(v, type(v) == map && has(v.hostPath))) || ([dyn([pod])] + [''containers'', ''initContainers'',
       ''ephemeralContainers''] .filter(key, key in pod && type(pod[key]) == list).map(key, pod[key])).exists(holders, holders.filter(h, type(h)
       == map).exists(holder, (has(holder.ports) && type(holder.ports) == list && holder.ports.exists(p, type(p) == map && p.?hostPort.orValue(0)
       != 0)) || [holder.?securityContext.orValue(dyn({}))].filter(c, type(c) == map).exists(context, context.?privileged.orValue(false) == true
       || context.?allowPrivilegeEscalation.orValue(false) == true || context.?windowsOptions.?hostProcess.orValue(false) == true || context.?seLinuxOptions.orValue({})
       != {} || context.?procMount.orValue('''') == ''Unmasked'' || ''Unconfined'' in [context.?seccompProfile.?type.orValue(''''), context.?appArmorProfile.?type.orValue('''')]
-      || context.?capabilities.?add.orValue([]).exists(name, name != ''NET_BIND_SERVICE'')))))'}
+      || context.?capabilities.?add.orValue([]).exists(name, name != ''NET_BIND_SERVICE''))))))'}
   - {name: unconfined_annotations, expression: 'variables.templates.map(t, t.?metadata.?annotations.orValue(dyn({}))).map(annotations, annotations.filter(key,
       key.matches(''^(container[.])?(apparmor|seccomp)[.]security[.](alpha|beta)[.]kubernetes[.]io/'') && annotations[key].lowerAscii() == ''unconfined''))'}
-  - {name: reaches_node, expression: 'variables.verb != ''delete'' && (variables.parts_with_node_access.exists(part, !(part in variables.pod_parts[0]))
+  - {name: reaches_node, expression: 'variables.verb != ''delete'' && (variables.parts_with_node_access[1].exists(part, !(part in variables.pod_parts[0]))
       || variables.unconfined_annotations[1].exists(key, !(key in variables.unconfined_annotations[0]) || variables.pods[0] != variables.pods[1]))
       && ![string(request.name), ''*''].exists(name, (variables.space + ''/'' + name) in variables.host_access)'}
   - {name: is_opened, expression: 'variables.is_open_space && (variables.kind == ''namespaces'' ? ''*'' in variables.open_namespaces && variables.verb
@@ -177,11 +177,12 @@ policy:
   - {message: 'a command runs only in an open namespace, without input and without a terminal', expression: 'variables.kind != ''pods/exec'' ||
       (variables.is_open_space && !variables.objects[1].?stdin.orValue(false) && !variables.objects[1].?tty.orValue(false))'}
   - {message: 'an ephemeral container needs an open namespace and an image of approvals.edits.debug_images, and has no input, terminal or access
-      to the node', expression: 'variables.kind != ''pods/ephemeralcontainers'' || (variables.is_open_space && size(variables.parts_with_node_access)
+      to the node', expression: 'variables.kind != ''pods/ephemeralcontainers'' || (variables.is_open_space && size(variables.parts_with_node_access[1])
       == 0 && variables.containers[1].all(c, c in variables.containers[0] || (c.image in variables.debug_images && !c.?stdin.orValue(false) &&
       !c.?tty.orValue(false))))'}
   - {message: 'access to a node stays closed in an open namespace, and approvals.edits.host_access does not list this object', expression: '!variables.is_open_edit
-      || variables.is_listed || !variables.reaches_node'}
+      || !variables.reaches_node || (variables.is_listed && size(variables.parts_with_node_access[0]) + size(variables.unconfined_annotations[0])
+      > 0)'}
   - {message: 'an open namespace does not include Interlock''s own pods, accounts, roles and bindings', expression: '!variables.is_open_edit ||
       (!variables.accounts.exists(name, name.startsWith(''interlock-task-'')) && (variables.templates + variables.job_templates) .map(t, t.?metadata.?labels.orValue(dyn({}))).all(labels,
       labels.all(key, !key.startsWith(''interlock.io/'') && (key != ''app.kubernetes.io/name'' || labels[key] != ''interlock''))) && (!(variables.kind

@@ -21,7 +21,8 @@ PILOT = {"pilot": {"namespaces": ["shop"]}, "postgres": None, "replicas": 1}
 
 
 def drop_labels(manifests):
-    return [merge_fields(manifest, {"metadata": {"labels": None}}) for manifest in manifests]
+    manifests = [merge_fields(manifest, {"metadata": {"labels": None}}) for manifest in manifests]
+    return sorted(json.dumps(manifest, sort_keys=True) for manifest in manifests)
 
 
 def build_values(edits):

@@ -172,7 +172,7 @@ def test_each_of_several_clusters_gets_only_its_own_namespaces(interlock, tmp_pa
 
 def test_the_doctor_names_a_served_group_that_the_role_lacks(interlock, documents, tmp_path):
     def list_warnings():
-        findings = json.loads(interlock("doctor", "--json").out)
+        findings = map(json.loads, interlock("doctor", "--json").out.splitlines())
         return [entry for entry in findings if (entry["name"], entry["state"]) == ("open namespaces", "warn")]
 
     (tmp_path / "interlock.yaml").write_text(SOLO_SETTINGS)
