@@ -19,6 +19,14 @@ FIELD_MANAGER = "interlock"
 ResponseBody = Mapping[str, JsonValue]
 
 
+class UpgradedConnection(Protocol):
+    """The bytes that follow a change of protocol. It raises the errors of httpcore."""
+
+    def read(self, max_bytes: int, timeout: float | None = None) -> bytes: ...
+
+    def write(self, buffer: bytes, timeout: float | None = None) -> None: ...
+
+
 class ClusterWriter(Protocol):
     """The write operations on a cluster.
 

@@ -19,6 +19,7 @@ from interlock.approvals.clusters.patches import (
 )
 from interlock.approvals.contract.command_writes import (
     AddDebugContainer,
+    CommandResult,
     RunCommand,
     format_debug_container_name,
 )
@@ -175,6 +176,13 @@ class Sender(Protocol):
 
         Raises NotSent for any other write. Raises NotSent, ApiStatusError or OutcomeUnknown if sending fails.
         """
+
+
+class CommandSender(Sender, Protocol):
+    """A sender that also runs commands."""
+
+    def run_command(self, write: RunCommand) -> CommandResult:
+        """Run a command that the proposal signs. Raises as `send` does."""
 
 
 def serialize_write(write: OutgoingWrite) -> JsonValue:

@@ -14,7 +14,6 @@ import json
 import time
 from collections.abc import Iterator, Mapping, Sequence
 from contextlib import contextmanager
-from typing import Protocol
 
 import httpx  # noqa: TID251 - this is the one room that changes things over HTTP; see docs/architecture.md
 from pydantic import JsonValue
@@ -31,7 +30,7 @@ from interlock.approvals.contract.errors import (
     OutcomeUnknown,
     Unevictable,
 )
-from interlock.approvals.contract.writers import FIELD_MANAGER, PatchType, ResponseBody
+from interlock.approvals.contract.writers import FIELD_MANAGER, PatchType, ResponseBody, UpgradedConnection
 from interlock.approvals.edit_settings import NO_EDITS, EditSettings
 from interlock.approvals.gate.command_permits import require_permitted_debug_container
 from interlock.approvals.gate.permits import (
@@ -77,14 +76,6 @@ _CONNECTION_ERRORS = (
     httpx.UnsupportedProtocol,
 )
 _SWITCHING_PROTOCOLS = 101
-
-
-class UpgradedConnection(Protocol):
-    """The bytes that follow a change of protocol. It raises the errors of httpcore."""
-
-    def read(self, max_bytes: int, timeout: float | None = None) -> bytes: ...
-
-    def write(self, buffer: bytes, timeout: float | None = None) -> None: ...
 
 
 class HttpClusterWriter:

@@ -22,10 +22,10 @@ from interlock.approvals.contract.command_writes import (
 from interlock.approvals.contract.context import ObservedState
 from interlock.approvals.contract.errors import NotSent, OutcomeUnknown, RunInterrupted
 from interlock.approvals.contract.model import WriteIntent, require_unchanged_preconditions
+from interlock.approvals.contract.writes import CommandSender
 from interlock.approvals.gate.execution.journal import SqlStepJournal
 from interlock.approvals.gate.execution.preflight import ExecutionResult, ValidatedProposal
 from interlock.approvals.gate.execution.recorder import NO_EVIDENCE
-from interlock.approvals.gate.execution.sender import SignedSender
 from interlock.approvals.record.command_output import OUTPUT_FIELD, CommandOutput, redact_command_result
 from interlock.core.clusters.pod_secrets import list_spellings
 from interlock.core.errors import InterlockError, StoreFailed
@@ -51,7 +51,7 @@ class CommandRun:
 
     validated: ValidatedProposal
     args: ExecArgs
-    sender: SignedSender
+    sender: CommandSender
     journal: SqlStepJournal
     redactor: Redactor
     wait: Callable[[float], bool]

@@ -4,7 +4,7 @@ The stream of the `kubernetes` package opens its own connection. That one follow
 the environment and drops impersonation, and its read loop never returns while output keeps coming. So only its
 WebSocket library is used here, to read the frames.
 
-Guarantee: NotSent and ApiStatusError mean that the command did not start. Any other failure is OutcomeUnknown.
+Guarantee: ApiStatusError means that the command did not start. Any other failure is OutcomeUnknown.
 Source: k8s.io/apimachinery/pkg/util/remotecommand/constants.go.
 """
 
@@ -13,6 +13,7 @@ from __future__ import annotations
 import secrets
 import time
 from base64 import b64encode
+from collections.abc import Sequence
 
 import httpcore
 from websocket import ABNF, WebSocket, WebSocketException
@@ -25,7 +26,7 @@ from interlock.approvals.contract.command_writes import (
     RunCommand,
 )
 from interlock.approvals.contract.errors import ApiStatusError, OutcomeUnknown
-from interlock.approvals.gate.http_writer import NoRetryClient, UpgradedConnection
+from interlock.approvals.contract.writers import UpgradedConnection
 from interlock.core.clusters.transport import encode_path_segment
 from interlock.core.formats.json_view import parse_json_or_none, view_json
 
@@ -71,11 +72,10 @@ class _LimitedSocket:
         """Do nothing, because the client closes the connection."""
 
 
-def stream_command(client: NoRetryClient, write: RunCommand) -> CommandResult:
-    """Run the command without a terminal and without input, until it exits or reaches a limit."""
+def build_exec_request(write: RunCommand) -> tuple[str, dict[str, str | Sequence[str]], dict[str, str]]:
+    """Return the path, the query and the headers that start the command, without a terminal and without input."""
     namespace = encode_path_segment(write.namespace)
     path = f"/api/v1/namespaces/{namespace}/pods/{encode_path_segment(write.name)}/exec"
-    query = {"container": write.container, "command": write.command, "stdout": "true", "stderr": "true"}
     headers = {
         "connection": "Upgrade",
         "upgrade": "websocket",
@@ -83,15 +83,21 @@ def stream_command(client: NoRetryClient, write: RunCommand) -> CommandResult:
         "sec-websocket-key": b64encode(secrets.token_bytes(16)).decode(),
         "sec-websocket-protocol": "v4.channel.k8s.io",  # Version 5 adds only the closing of input.
     }
-    with client.open_upgraded_connection(path, query, headers) as connection:
-        web_socket = WebSocket()
-        web_socket.sock = _LimitedSocket(connection, write.timeout_seconds)  # type: ignore[assignment]
-        try:
-            return _read_channels(web_socket)
-        except (WebSocketException, httpcore.NetworkError, httpcore.TimeoutException) as error:
-            raise OutcomeUnknown(
-                f"the command was sent, and the connection was lost before it ended ({type(error).__name__})"
-            ) from None
+    return (
+        path,
+        {"container": write.container, "command": write.command, "stdout": "true", "stderr": "true"},
+        headers,
+    )
+
+
+def read_command_stream(connection: UpgradedConnection, timeout_seconds: int) -> CommandResult:
+    """Read until the command exits or reaches a limit."""
+    web_socket = WebSocket()
+    web_socket.sock = _LimitedSocket(connection, timeout_seconds)  # type: ignore[assignment]
+    try:
+        return _read_channels(web_socket)
+    except WebSocketException, httpcore.NetworkError, httpcore.TimeoutException:
+        raise OutcomeUnknown("the command was sent, and the connection was lost before it ended") from None
 
 
 def _read_channels(web_socket: WebSocket) -> CommandResult:

@@ -19,7 +19,7 @@ from interlock.approvals.contract.errors import ApiStatusError, NotSent, Outcome
 from interlock.approvals.contract.writers import ResponseBody
 from interlock.approvals.edit_settings import NO_EDITS, EditSettings
 from interlock.approvals.gate.command_permits import require_permitted_command
-from interlock.approvals.gate.execution.command_stream import stream_command
+from interlock.approvals.gate.execution.command_stream import build_exec_request, read_command_stream
 from interlock.approvals.gate.forge_permits import require_permitted_forge_request
 from interlock.approvals.gate.http_writer import WRITE_TIMEOUT_SECONDS, HttpClusterWriter, NoRetryClient
 from interlock.approvals.pull_requests.forge_writes import ForgeWrite
@@ -58,7 +58,8 @@ class HttpMutator(HttpClusterWriter):
 
     def run_command(self, write: RunCommand) -> CommandResult:
         require_permitted_command(write.namespace, self._edits)
-        return stream_command(self._write_client, write)
+        with self._write_client.open_upgraded_connection(*build_exec_request(write)) as connection:
+            return read_command_stream(connection, write.timeout_seconds)
 
     def create_silence(self, body: Mapping[str, JsonValue]) -> ResponseBody:
         """Create a silence and return `{silenceID}`. An existing silence is never updated."""
