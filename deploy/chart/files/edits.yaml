@@ -134,10 +134,11 @@ policy:
   - {name: templates, expression: '[0, 1].map(i, variables.is_open_space ? ([variables.job_templates[i].?spec.orValue(dyn({})), variables.specs[i],
       variables.objects[i]] .filter(s, type(s) == map && has(s.template) && type(s.template) == map && has(s.template.spec)) .map(s, s.template)
       + [variables.objects[i]])[0] : variables.specs[i].?jobTemplate.?spec.orValue(variables.specs[i]).?template.orValue(dyn({})))'}
-  - {name: pods, expression: 'variables.templates.map(t, has(t.spec) && type(t.spec) == map ? t.spec : dyn({}))'}
-  - {name: containers, expression: 'variables.pods.map(p, [''containers'', ''initContainers'', ''ephemeralContainers''] .map(key, key in p &&
-      type(p[key]) == list ? p[key] : dyn([]))).map(lists, lists[0] + lists[1] + lists[2])'}
-  - {name: volumes, expression: 'variables.pods.map(p, has(p.volumes) && type(p.volumes) == list ? p.volumes : dyn([]))'}
+  - {name: pods, expression: 'variables.templates.map(t, has(t.spec) && (!variables.is_open_space || type(t.spec) == map) ? t.spec : dyn({}))'}
+  - {name: containers, expression: 'variables.is_open_space ? variables.pods.map(p, [''containers'', ''initContainers'', ''ephemeralContainers'']
+      .map(key, key in p && type(p[key]) == list ? p[key] : dyn([]))).map(lists, lists[0] + lists[1] + lists[2]) : variables.pods.map(p, p.?containers.orValue([])
+      + p.?initContainers.orValue([]))'}
+  - {name: volumes, expression: 'variables.pods.map(p, has(p.volumes) && (!variables.is_open_space || type(p.volumes) == list) ? p.volumes : dyn([]))'}
   - {name: accounts, expression: 'variables.pods.map(p, string(p.?serviceAccountName.orValue(''default'')))'}
   - {name: used_secrets, expression: '[0, 1].map(i, ( variables.containers[i].map(c, c.?env.orValue([]).map(e, string(e.?valueFrom.?secretKeyRef.?name.orValue(''''))).join('',''))
       + variables.containers[i].map(c, c.?envFrom.orValue([]).map(e, string(e.?secretRef.?name.orValue(''''))).join('','')) + variables.volumes[i].map(v,
