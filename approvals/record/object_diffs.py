@@ -29,7 +29,7 @@ _MAX_CONTEXT_LENGTH = 200
 _GAP_LINE = "  ..."
 _MASKED_LINE = "  # Only masked values or invisible characters change."
 _SAME_LINE = "  # Its values stay, and no longer go back."
-_FIRST_KEYS = ("apiVersion", "kind", "metadata", "name")
+_FIRST_KEYS = ("apiVersion", "kind", "metadata", "name", "namespace")
 
 
 def build_object_diffs(

@@ -33,7 +33,7 @@ _USER = "apply-speed"
 @scored({"": 1})
 @click.option("--cache", type=click.Path(path_type=Path), required=True, help="The folder of a running node.")
 @click.option("--objects", "object_counts", type=int, multiple=True, default=(5, 50, 100), show_default=True)
-@click.option("--rounds", type=click.IntRange(1), default=7, show_default=True)
+@click.option("--rounds", type=click.IntRange(1), default=5, show_default=True)
 def main(cache: Path, object_counts: tuple[int, ...], rounds: int) -> Iterator[Scored]:
     """Time the card and `kubectl diff` in turns, for a manifest whose objects are half new and half changed."""
     with tempfile.TemporaryDirectory(prefix="interlock-apply-") as scratch:
