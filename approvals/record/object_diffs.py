@@ -3,7 +3,7 @@
 Threat: a value holds a secret, or passes for another line of the card.
 Mechanism: both whole objects are redacted before they are compared. Code sets the first character of every line,
 and YAML indents or escapes each line break in a value.
-Guarantee: every changed line is shown whole. A gap in the unchanged lines is marked.
+Guarantee: every changed line is shown whole. A gap after a shown line is marked.
 """
 
 from __future__ import annotations
@@ -68,7 +68,9 @@ def diff_yaml_lines(old_lines: Sequence[str], new_lines: Sequence[str]) -> tuple
         ):
             parent_indexes.pop()
         if mark != " ":
-            shown_indexes.update(parent_indexes, range(index - _CONTEXT_LINES, index + _CONTEXT_LINES + 1))
+            # The tail of an earlier top-level block would stand there without its keys.
+            first_index = max(index - _CONTEXT_LINES, parent_indexes[0] if parent_indexes else index)
+            shown_indexes.update(parent_indexes, range(first_index, index + _CONTEXT_LINES + 1))
         if line:
             parent_indexes.append(index)
     shown_lines = []
