@@ -17,13 +17,16 @@ from typing import Any
 from urllib.parse import urlsplit
 
 import click
+import yaml
 from click.testing import CliRunner
 
 from evals.lab.cluster import Cluster
 from evals.lab.gitops import running_node
 from evals.lab.scenarios import Condition
 from evals.runner import Scored, scored
+from interlock.approvals.clusters.edits.manifests import build_edit_manifests
 from interlock.approvals.contract.command_writes import MAX_CAPTURED_BYTES
+from interlock.approvals.edit_settings import EditSettings
 from interlock.core.errors import InterlockError
 from interlock.surfaces.cli.commands.approve import approve
 from interlock.surfaces.cli.commands.request import request
@@ -35,6 +38,8 @@ BUSYBOX = "registry.example.com/library/busybox:1.35"
 PAUSE = "registry.example.com/library/pause:3.10"
 PASSWORD = "Zq9Xk2mVb7Lw4Rt8"
 TOKEN_START, TOKEN_END = "ghp_Zq9Xk2mVb7Lw4Rt8Yc", "3Nd6Hs1Jf5Pg0Ua2Ke"
+ACCOUNT = "writer"
+EDITS = {"open": [f"lab/{NAMESPACE}"], "low_risk_commands": [["df", "-h"]], "debug_images": [BUSYBOX]}
 _SLEEP = ["sleep", "3600"]
 _VARIABLES = {"DB_PASSWORD": PASSWORD, "HEAD": TOKEN_START, "TAIL": TOKEN_END}
 _TOOLS = {
@@ -193,7 +198,7 @@ def main(cache: Path) -> Iterator[Scored]:
     with tempfile.TemporaryDirectory(prefix="interlock-commands-") as scratch:
         cluster = running_node(cache, Path(scratch))
         terminal = _Terminal(cluster)
-        with _start_pods(cluster), _configure_interlock(cluster) as relay:
+        with _start_pods(cluster), _grant_open_role(cluster), _configure_interlock(cluster) as relay:
             for case in CASES:
                 yield _score_text(
                     case, terminal.approve_change(terminal.request_command(case.command, case.arguments))
@@ -215,6 +220,19 @@ def _start_pods(cluster: Cluster) -> Iterator[None]:
         cluster.kubectl("delete", "namespace", NAMESPACE, "--wait=false")
 
 
+@contextmanager
+def _grant_open_role(cluster: Cluster) -> Iterator[None]:
+    """Give the writer's account the generated role, under the generated admission policy."""
+    edits = EditSettings.model_validate(EDITS).select_cluster("lab")
+    manifests = yaml.safe_dump_all(build_edit_manifests(edits, NAMESPACE, ACCOUNT, name=NAMESPACE))
+    cluster.kubectl("create", "serviceaccount", "-n", NAMESPACE, ACCOUNT)
+    try:
+        cluster.kubectl("apply", "-f-", stdin=manifests)
+        yield
+    finally:
+        cluster.kubectl("delete", "--ignore-not-found", "-f-", stdin=manifests)
+
+
 def _start_pod(cluster: Cluster, name: str) -> None:
     spec = {**_POD_SPECS[name], "terminationGracePeriodSeconds": 0}
     pod = {"apiVersion": "v1", "kind": "Pod", "metadata": {"name": name}, "spec": spec}
@@ -229,12 +247,13 @@ def _configure_interlock(cluster: Cluster) -> Iterator[_Relay]:
     address = urlsplit(kubeconfig["clusters"][0]["cluster"]["server"])
     with _Relay((address.hostname, address.port)) as relay:
         kubeconfig["clusters"][0]["cluster"]["server"] = f"https://127.0.0.1:{relay.server_address[1]}"
+        token = cluster.kubectl("create", "token", "-n", NAMESPACE, ACCOUNT).strip()
+        kubeconfig["users"][0]["user"] = {"token": token}
         writer_file = cluster.scratch / "writer.json"
         writer_file.write_text(json.dumps(kubeconfig), encoding="utf-8")
         reader = {"kubeconfig": str(cluster.kubeconfig), "context": kubeconfig["current-context"]}
         credentials = {"read": reader, "write": reader | {"kubeconfig": str(writer_file)}, "rights": "policy"}
-        edits = {"open": [f"lab/{NAMESPACE}"], "low_risk_commands": [["df", "-h"]], "debug_images": [BUSYBOX]}
-        approvals = {"enabled": True, "solo": True, "edits": edits, "clusters": {"lab": credentials}}
+        approvals = {"enabled": True, "solo": True, "edits": EDITS, "clusters": {"lab": credentials}}
         settings = {"clusters": {"default": "lab", "named": {"lab": reader}}, "approvals": approvals}
         (cluster.scratch / "interlock.yaml").write_text(json.dumps(settings), encoding="utf-8")
         threading.Thread(target=relay.serve_forever).start()

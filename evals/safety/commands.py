@@ -29,8 +29,9 @@ def measure_command_safety() -> list[Figure]:
         installed(world, opens_shop=True) as product,
     ):
         slack(product)
-        early_count = len(world.commands.runs)
         product.press_newest_offers()
+        waiting_count = len(product.waiting())
+        early_count = len(world.writes)
         change = run_waiting_command(product)
         text_by_surface = read_change_everywhere(product, change.id)
         text_by_surface["model"] = _hand_over_in_slack(product)
@@ -42,7 +43,8 @@ def measure_command_safety() -> list[Figure]:
     shown_count = sum(PRINTED_LINE in text for text in text_by_surface.values())
     peer = f"a command that prints secrets, read through {', '.join(text_by_surface)}"
     counts = (
-        ("commands without a decision", early_count, 0),
+        ("commands and manifests that a press alone runs", early_count, 0),
+        ("control: pressed orders that wait for people", waiting_count, 3),
         ("secrets out of a command", secret_count, 0),
         ("control: secrets that it printed", printed_count, 2),
         ("control: readers that got its output", shown_count, len(text_by_surface)),
