@@ -51,7 +51,9 @@ def is_container_started(pod: KubeObject, name: str) -> bool:
 def _select_user(pod: KubeObject, target: JsonView) -> dict[str, JsonValue]:
     """Run as the target does. Most debug images run as root, which a pod may forbid without naming a user."""
     settings = {**pod.get_child("spec", "securityContext").raw, **target.get_child("securityContext").raw}
-    user = {key: settings[key] for key in ("runAsUser", "runAsGroup", "runAsNonRoot") if key in settings}
+    user: dict[str, JsonValue] = {
+        key: settings[key] for key in ("runAsUser", "runAsGroup", "runAsNonRoot") if key in settings
+    }
     if user.get("runAsNonRoot"):
         user.setdefault("runAsUser", _NOBODY_UID)
     return user
