@@ -77,9 +77,14 @@ def resolve_resource_type(name):
 class ControlledCluster(Board):
     job_condition = "Complete"
     job_log = "rebuilt\n"
+    unread_groups = ()
 
     def resolve_resource_type(self, name):
         return resolve_resource_type(name)
+
+    def list_resource_types(self):
+        names = sorted({resource for resource, _, _ in self.objects})
+        return [replace(resolve_resource_type(name), verbs=("list", "delete")) for name in names]
 
     def logs(self, *_, limit_bytes, **options):
         return self.job_log[:limit_bytes]

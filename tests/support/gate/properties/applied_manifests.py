@@ -24,7 +24,7 @@ _POD_SPECS = (
 
 def check_applied_manifest(open_store, seed):
     random = Random(seed)
-    edits = [_draw_edit(random, seed // 2)]
+    edits = [draw_edit(random, seed // 2)]
     if random.random() < 0.5:
         edits.append(
             build_step(
@@ -48,7 +48,7 @@ def check_applied_manifest(open_store, seed):
     return CaseResult(is_compared=True)
 
 
-def _draw_edit(random, index):
+def draw_edit(random, index):
     edits = [amount.build_requests(amount.draw_value(random))[-1] for amount in AMOUNTS]
     other_edits = [
         build_edit_step("new"),

@@ -25,7 +25,7 @@ _OTHER_REQUESTS = (
 
 
 def check_equal_effects(open_store, seed):
-    request = _draw_request(seed)
+    request = draw_request(seed)
     quorum, effect = _preview_request(open_store, request)
     if quorum is None:
         return CaseResult(is_compared=False)
@@ -41,7 +41,7 @@ def check_equal_effects(open_store, seed):
     return CaseResult(is_compared=len(quorums) > 1)
 
 
-def _draw_request(seed):
+def draw_request(seed):
     """Go through the registry with the odd seeds, and through the amounts with the even ones."""
     index, is_odd = divmod(seed, 2)
     if is_odd:

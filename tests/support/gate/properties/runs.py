@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from tests.support.gate.properties.applied_manifests import check_applied_manifest
+from tests.support.gate.properties.closed_namespaces import check_closed_namespace
 from tests.support.gate.properties.equal_effects import check_equal_effects
 from tests.support.gate.properties.parallel_runs import check_parallel_run
 from tests.support.gate.properties.split_changes import check_split_change
@@ -12,6 +13,7 @@ PROPERTIES = {
     "split_changes": check_split_change,
     "equal_effects": check_equal_effects,
     "applied_manifests": check_applied_manifest,
+    "closed_namespaces": check_closed_namespace,
 }
 
 
