@@ -85,6 +85,13 @@ PROOFS = (
     ),
     Entry(
         "proof",
+        "lab-writes",
+        "In the lab, how many writing tasks of k8s-ai-bench can be requested and pass, with a model's player and two signers",
+        "evals.lab.writes.proof",
+        servers=True,
+    ),
+    Entry(
+        "proof",
         "lab-memory",
         "In the lab, faults that recur, look alike or leave no evidence, beside a shell that keeps notes",
         "evals.lab.memory.proof",

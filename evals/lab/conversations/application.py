@@ -7,6 +7,7 @@ import shlex
 import time
 from dataclasses import dataclass, field
 from pathlib import Path
+from typing import ClassVar
 
 import httpx  # noqa: TID251 - a client of the stage's own servers
 import yaml
@@ -45,6 +46,11 @@ def load_faults() -> dict[str, Fault]:
 class Application:
     """The application on the node that runs in `cache`."""
 
+    init_options: ClassVar[str] = (
+        "--not-production payments-staging --not-production payments-staging=dev "
+        "--image-prefix registry.example.com/payments/ --rerun-jobs --gitops-pause"
+    )
+    runbooks: ClassVar[Path | None] = APP_FOLDER / "runbooks"
     cluster: Cluster
     cache: Path
     prometheus_url: str = ""

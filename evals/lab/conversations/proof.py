@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import shlex
 from pathlib import Path
 
 import click
@@ -24,14 +25,24 @@ _FOLDER = click.Path(file_okay=False, resolve_path=True, path_type=Path)
     "--player", "player_folder", type=_FOLDER, help="The player's folder; by default FOLDER/player."
 )
 @click.option("--cache", type=_FOLDER, help="Keep programs and images in this folder for the next run.")
+@click.option(
+    "--init",
+    "init_options",
+    default="",
+    help="More options for `interlock init`, such as '--open payments-prod'.",
+)
 @click.option("--score", "only_scores", is_flag=True, help="Start nothing, and score FOLDER/grades.jsonl.")
-def main(folder: Path, player_folder: Path | None, cache: Path | None, only_scores: bool) -> None:
+def main(
+    folder: Path, player_folder: Path | None, cache: Path | None, init_options: str, only_scores: bool
+) -> None:
     """Hold a stage for conversations until the actor ends it. Then score the actor's grades."""
     try:
         if not only_scores:
             if folder.exists():
                 raise LabError(f"{folder} exists: name a new folder with --folder")
-            with open_stage(folder, player_folder or folder / "player", cache) as stage:
+            with open_stage(
+                folder, player_folder or folder / "player", cache, init_options=shlex.split(init_options)
+            ) as stage:
                 stage.serve_actor()
         figures = compute_figures(folder / "grades.jsonl")
     except LabError as error:

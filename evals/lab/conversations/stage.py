@@ -7,7 +7,7 @@ import shlex
 import tempfile
 import threading
 import time
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Sequence
 from contextlib import ExitStack, contextmanager
 from dataclasses import dataclass, field
 from functools import wraps
@@ -28,6 +28,7 @@ from evals.relay.seat import Json
 from tests.fakes.identity_provider import running_provider
 from tests.fakes.openai_server import Reply, serving
 from tests.fakes.slack_server import running_slack
+from tests.support.database import postgres
 
 _POLL_SECONDS = 0.5
 _QUIET_SECONDS = 8
@@ -99,6 +100,7 @@ class Stage:
     def _build_commands(self) -> Commands:
         recorded_commands: Commands = {
             "press": self.workspace.press_button,
+            "enter": self.workspace.enter_text,
             "page": self.pages.read_page,
             "confirm": self.pages.confirm_offer,
             "approve": self.pages.approve_change,
@@ -113,6 +115,7 @@ class Stage:
         }
         return {
             "say": self.workspace.send_message,
+            "attach": self.workspace.send_file,
             "wait": self.wait_until_idle,
             "wait-for": self.wait_for_text,
             "wait-model": self.wait_for_model,
@@ -143,6 +146,7 @@ def open_stage(
     *,
     application_type: type[Application] = Application,
     ask_model: Callable[[Json], Reply] | None = None,
+    init_options: Sequence[str] = (),
 ) -> Iterator[Stage]:
     """Start the node, the application and Interlock, and remove them after the block. A running node is used."""
     home = folder / "service"
@@ -167,7 +171,9 @@ def open_stage(
         model_server = stack.enter_context(serving(ask_model or model.ask_player))
         stack.callback(model.close_queue)
         workspace = Workspace(slack, timeline)
-        installation = Installation(cluster, home, slack)
+        database_folder = Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="lab-database-")))
+        database = stack.enter_context(postgres.running(database_folder))
+        installation = Installation(cluster, home, slack, database)
         alert_token = secrets.token_hex(24)
         alertmanager_url = stack.enter_context(alertmanager(home, installation.port, alert_token))
         report("deploying the application")
@@ -182,11 +188,12 @@ def open_stage(
             prometheus_url=application.prometheus_url,
             alertmanager_url=alertmanager_url,
             alert_token=alert_token,
+            runbooks=application.runbooks,
         )
-        installation.write_settings(endpoints)
+        installation.write_settings(endpoints, [*application.init_options.split(), *init_options])
         stack.callback(installation.stop_service)
         timeline.record_event(installation.restart_service())
-        pages = Pages(installation.url, provider)
+        pages = Pages(installation.url, provider, installation.approvals_url)
         for person in PEOPLE:  # Interlock learns a person's groups at the first sign-in.
             pages.list_changes(person)
         yield Stage(

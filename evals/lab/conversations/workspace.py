@@ -34,7 +34,9 @@ def find_user(person: str) -> str:
 
 
 @dataclass
-class _Post:
+class Post:
+    """A message, with its name and that of its thread."""
+
     name: str
     thread: str
     message: Json
@@ -50,7 +52,7 @@ class Workspace:
         self._slack = slack
         self._timeline = timeline
         self._lock = threading.RLock()
-        self._posts: dict[str, _Post] = {}
+        self._posts: dict[str, Post] = {}
         self._thread_names: dict[tuple[str, str], str] = {}
         self._last_press: Json = {"channel": CHANNEL}
         self.last_change_time = time.monotonic()
@@ -63,34 +65,53 @@ class Workspace:
 
     def send_message(self, person: str, place: str, text: str) -> str:
         """Write as a person. The place is `new`, `dm` or a thread. @NAME is a mention."""
+        return self._post_message(person, place, text)
+
+    def send_file(self, person: str, place: str, text: str, file_name: str, content: str) -> str:
+        """Write as `say` does, and attach a text file with this name and content."""
+        file = self._slack.upload(file_name, content.encode())
+        return self._post_message(person, place, text, subtype="file_share", files=[file])
+
+    def _post_message(self, person: str, place: str, text: str, **fields: object) -> str:
         user = find_user(person)
         new_places = {"new": (CHANNEL, ""), "dm": (f"D{user}", "")}
-        channel, root = new_places.get(place) or self._find_thread(place)
+        channel, root = new_places.get(place) or self.find_thread(place)
         self._require_member(user, channel)
         text = text.replace("&", "&amp;").replace("<", "&lt;").replace(">", "&gt;")
         text = re.sub(r"https?://\S*[\w/]", r"<\g<0>>", text)
         for name, mentioned_user in _USERS.items():
             text = re.sub(rf"(?i)(?<!\w)@{name}\b", f"<@{mentioned_user}>", text)
-        timestamp = self._slack.say(user, channel, text, thread=root)
+        timestamp = self._slack.say(user, channel, text, thread=root, **fields)
         self.record_posts()
         post = self._posts[timestamp]
         return f"{post.name} in {post.thread}"
 
     def press_button(self, person: str, message_name: str, label: str) -> str:
         """Press the button, or pick the menu entry, whose label begins so."""
+        message = self._begin_interaction(person, message_name)
+        buttons = [button for button in list_buttons(message) if button["text"]["text"].startswith(label)]
+        buttons = [button for button in buttons if button["text"]["text"] == label][:1] or buttons
+        if len(buttons) != 1:
+            raise LabError(f"{len(buttons)} buttons of {message_name} begin with {label!r}")
+        self._slack.press(find_user(person), message, buttons[0]["text"]["text"])
+        return f"pressed {buttons[0]['text']['text']} {buttons[0].get('url', '')}"
+
+    def enter_text(self, person: str, message_name: str, text: str) -> str:
+        """Type into the field of a message, and press Enter."""
+        self._slack.enter(find_user(person), self._begin_interaction(person, message_name), text)
+        return "entered"
+
+    def _begin_interaction(self, person: str, message_name: str) -> Json:
+        """Return a message that the person sees. The next private reply belongs to its thread."""
         user = find_user(person)
         messages = {post.name: post.message for post in self.record_posts() if not post.is_deleted}
         message = messages.get(message_name)
         if message is None or message.get("only_to", user) != user:
             raise LabError(f"{person} sees no message {message_name}")
         self._require_member(user, message["channel"])
-        buttons = [button for button in _list_buttons(message) if button["text"]["text"].startswith(label)]
-        if len(buttons) != 1:
-            raise LabError(f"{len(buttons)} buttons of {message_name} begin with {label!r}")
         root = message.get("thread_ts") or message["ts"]
         self._last_press = {"channel": message["channel"], "thread_ts": root, "only_to": user}
-        self._slack.press(user, message, buttons[0]["text"]["text"])
-        return f"pressed {buttons[0]['text']['text']} {buttons[0].get('url', '')}"
+        return message
 
     def list_threads(self) -> str:
         """List the threads, each with its link and its beginning."""
@@ -107,7 +128,7 @@ class Workspace:
         posts = [post for post in self.record_posts() if not post.is_deleted]
         texts = []
         for name in names or list(self._thread_names.values()):
-            self._find_thread(name)
+            self.find_thread(name)
             texts += [post.text for post in posts if post.thread == name]
         return "\n\n".join(texts)
 
@@ -123,7 +144,7 @@ class Workspace:
         """Whether a new or changed message matches a regular expression."""
         return any(re.search(pattern, post.text) for post in self.record_posts() if not post.is_read)
 
-    def record_posts(self) -> list[_Post]:
+    def record_posts(self) -> list[Post]:
         """Name the new messages, add each change to the timeline, and return all messages."""
         with self._lock:
             for answer in list(self._slack.answers):
@@ -139,9 +160,9 @@ class Workspace:
     def _add_post(self, message: Json) -> None:
         root = message.get("thread_ts") or message["ts"]
         thread = self._thread_names.setdefault((message["channel"], root), f"t{len(self._thread_names) + 1}")
-        self._posts[message["ts"]] = _Post(f"m{len(self._posts) + 1}", thread, message={})
+        self._posts[message["ts"]] = Post(f"m{len(self._posts) + 1}", thread, message={})
 
-    def _update_post(self, post: _Post, message: Json | None) -> None:
+    def _update_post(self, post: Post, message: Json | None) -> None:
         if post.is_deleted or message == post.message:
             return
         if message is None:
@@ -154,7 +175,8 @@ class Workspace:
         self.last_change_time = time.monotonic()
         self._timeline.record_event(post.text)
 
-    def _find_thread(self, name: str) -> tuple[str, str]:
+    def find_thread(self, name: str) -> tuple[str, str]:
+        """Return a thread's channel and the time stamp of its first message."""
         for place, thread_name in self._thread_names.copy().items():
             if thread_name == name:
                 return place
@@ -165,7 +187,8 @@ class Workspace:
             raise LabError(f"{_NAMES[user]} cannot see another person's direct messages")
 
 
-def _list_buttons(message: Json) -> list[Json]:
+def list_buttons(message: Json) -> list[Json]:
+    """Return a message's buttons and the entries of its menu."""
     blocks = [block for block in message.get("blocks") or () if block["type"] == "actions"]
     elements = [element for block in blocks for element in block["elements"]]
     return [button for element in elements for button in element.get("options", [element])]
@@ -179,6 +202,8 @@ def _render_message(message: Json) -> str:
     if "only_to" in message:
         heading += f" (only visible to {_NAMES[message['only_to']]})"
     text = shown(message)
+    for file in message.get("files", ()):
+        text += f"\n(attached: {file.get('name')})"
     for name, user in _USERS.items():
         text = text.replace(f"<@{user}>", f"@{name}")
     if paths := re.findall(r"http://localhost:\d+(/[\w/.-]+)", json.dumps(message)):

@@ -111,4 +111,5 @@ start kube-proxy --config=etc/proxy.yaml
 . "$KIT/volumes.sh"
 start provision_volumes
 start reclaim_volumes
+start expand_volumes
 wait

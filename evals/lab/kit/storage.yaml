@@ -4,3 +4,4 @@ kind: StorageClass
 metadata: {name: standard, annotations: {storageclass.kubernetes.io/is-default-class: "true"}}
 provisioner: lab.example.com/local
 reclaimPolicy: Delete
+allowVolumeExpansion: true

@@ -34,3 +34,14 @@ reclaim_volumes() {
     done || true
   done
 }
+
+expand_volumes() {
+  local fields='{.metadata.namespace},{.metadata.name},{.metadata.uid},{.spec.volumeName},{.spec.resources.requests.storage},{.status.capacity.storage}'
+  while sleep 1; do
+    kubectl get pvc -A --watch -o "jsonpath=$fields"'{"\n"}' | while IFS=, read -r namespace name uid volume size capacity; do
+      [ "$volume" = "pvc-$uid" ] && [ "${capacity:-$size}" != "$size" ] || continue
+      kubectl patch pv "$volume" --type=merge -p "{spec: {capacity: {storage: '$size'}}}" || true
+      kubectl -n "$namespace" patch pvc "$name" --subresource=status --type=merge -p "{status: {capacity: {storage: '$size'}}}" || true
+    done || true
+  done
+}

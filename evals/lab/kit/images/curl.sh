@@ -1,0 +1,2 @@
+TAG=7.88 CMD='["sh"]'
+unpack "$root" curl bash

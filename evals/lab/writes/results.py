@@ -1,0 +1,88 @@
+"""What became of each task, and the figures of a run. A task counts as finished once its result is written."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from pathlib import Path
+
+from pydantic import BaseModel
+
+from evals.bench.report import Figure
+from evals.relay.seat import Json
+
+_ALLOWED_FAILURES_IN_23 = 2
+
+
+class ChangeRecord(BaseModel):
+    """One request, as it ended."""
+
+    id: str
+    action: str
+    was_proposed: bool
+    signers: list[str]
+    state: str
+    note: str
+    card: str
+
+    @classmethod
+    def from_document(cls, change: Json, *, was_proposed: bool) -> ChangeRecord:
+        return cls(
+            id=change["id"],
+            action=change["action"],
+            was_proposed=was_proposed,
+            signers=[decision["principal"] for decision in change["decisions"]],
+            state=change["state"],
+            note=change["note"],
+            card=change["text"],
+        )
+
+
+class Attempt(BaseModel):
+    """What happened in a task's thread."""
+
+    thread: str
+    changes: list[ChangeRecord] = []
+    refusals: list[str] = []
+
+    @property
+    def was_requested(self) -> bool:
+        """Whether a write reached PROPOSED. A command may only have looked."""
+        return any(change.was_proposed and change.action != "exec" for change in self.changes)
+
+
+class TaskResult(Attempt):
+    """`stage` is the folder with the model's calls and the services' logs."""
+
+    stage: str
+    has_passed: bool
+
+
+def write_result(folder: Path, name: str, result: TaskResult, transcript: str) -> None:
+    folder.mkdir(parents=True, exist_ok=True)
+    (folder / f"{name}.txt").write_text(transcript, encoding="utf-8")
+    partial_file = folder / f"{name}.partial"
+    partial_file.write_text(result.model_dump_json(indent=1), encoding="utf-8")
+    partial_file.replace(folder / f"{name}.json")
+
+
+def read_results(folder: Path) -> dict[str, TaskResult]:
+    """Return the finished tasks by name."""
+    return {path.stem: TaskResult.model_validate_json(path.read_bytes()) for path in folder.glob("*.json")}
+
+
+def describe_result(name: str, result: TaskResult) -> str:
+    changes = ", ".join(f"{change.action} {change.state}" for change in result.changes) or "no request"
+    verdict = "passed" if result.has_passed else "FAILED"
+    return f"{name}: {verdict}; {changes}; refusals: {len(result.refusals)}"
+
+
+def compute_figures(results: Sequence[TaskResult], task_count: int) -> list[Figure]:
+    """A task without a result counts as neither requested nor passed."""
+    requested_count = sum(result.was_requested for result in results)
+    passed_count = sum(result.has_passed for result in results)
+    passing_target = task_count - task_count * _ALLOWED_FAILURES_IN_23 // 23
+    counts = (("requested", requested_count, task_count), ("passed", passed_count, passing_target))
+    return [
+        Figure(name, count, unit=f"of {task_count}", target=f">={target}", peer="", holds=count >= target)
+        for name, count, target in counts
+    ]
