@@ -7,6 +7,7 @@ import threading
 from collections.abc import Iterator
 from pathlib import Path
 
+from evals.lab.conversations.control import Commands
 from evals.lab.conversations.timeline import Timeline
 from evals.lab.scenarios import LabError
 from evals.relay.seat import DONE, Json, parse_reply, read_content
@@ -27,12 +28,16 @@ class ModelQueue:
         self._condition = threading.Condition()
         self._requests: dict[str, Json] = {}
         self._replies: dict[str, Json] = {}
+        self._failed_numbers: set[str] = set()
         self._text_numbers: dict[str, int] = {}
         self._printed_tools: set[str] = set()
         self._unread_text = ""
         self._is_holding = False
         self._is_closed = False
         self.open_count = 0
+
+    def build_player_commands(self) -> Commands:
+        return {"next": self.read_request, "answer": self.answer_request, "forget": self.forget_texts}
 
     def ask_player(self, request: Json) -> Reply:
         """Queue a request, and wait for its reply."""
@@ -101,6 +106,13 @@ class ModelQueue:
             self._condition.notify_all()
         return "the model's replies are delivered"
 
+    def fail_open_requests(self) -> None:
+        """Take the unanswered requests from the player, because their service ends."""
+        with self._condition:
+            self._failed_numbers |= self._requests.keys() - self._replies.keys()
+            self._unread_text = ""
+            self._condition.notify_all()
+
     def close_queue(self) -> None:
         """Fail the open requests, and tell the player that the run is over."""
         with self._condition:
@@ -108,10 +120,11 @@ class ModelQueue:
             self._condition.notify_all()
 
     def _can_deliver(self, number: str) -> bool:
-        return number in self._replies and not self._is_holding
+        return number in self._failed_numbers or (number in self._replies and not self._is_holding)
 
     def _find_unanswered(self) -> str:
-        return next((number for number in self._requests if number not in self._replies), "")
+        closed_numbers = self._replies.keys() | self._failed_numbers
+        return next((number for number in self._requests if number not in closed_numbers), "")
 
     def _save_call(self, number: str) -> None:
         call = {"request": self._requests[number], "reply": self._replies.get(number)}

@@ -153,13 +153,8 @@ def open_stage(
     home.mkdir(parents=True)
     timeline = Timeline(folder / "timeline.txt")
     model = ModelQueue(folder / "calls", timeline)
-    player_commands: Commands = {
-        "next": model.read_request,
-        "answer": model.answer_request,
-        "forget": model.forget_texts,
-    }
     with interruptible(), ExitStack() as stack:
-        stack.enter_context(serve_commands(player_commands, player_folder / "model"))
+        stack.enter_context(serve_commands(model.build_player_commands(), player_folder / "model"))
         scratch = Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="lab-")))
         node_folder = cache.resolve() if cache else scratch / "kit"
         if (node_folder / "run/kubeconfig").exists():

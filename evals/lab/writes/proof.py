@@ -6,6 +6,7 @@ import threading
 from collections.abc import Sequence
 from concurrent.futures import ThreadPoolExecutor, wait
 from contextlib import ExitStack
+from itertools import batched
 from pathlib import Path
 
 import click
@@ -13,7 +14,10 @@ import click
 from evals.bench.report import report
 from evals.lab.cluster import report as report_progress
 from evals.lab.conversations.application import Application
-from evals.lab.conversations.stage import open_stage
+from evals.lab.conversations.control import serve_commands
+from evals.lab.conversations.model import ModelQueue
+from evals.lab.conversations.stage import Stage, open_stage
+from evals.lab.conversations.timeline import Timeline
 from evals.lab.scenarios import LabError
 from evals.lab.writes.results import TaskResult, compute_figures, describe_result, read_results, write_result
 from evals.lab.writes.tasks import Task, load_tasks
@@ -22,6 +26,8 @@ from evals.relay.server import MODEL
 from evals.result import current_result
 
 _FOLDER = click.Path(file_okay=False, resolve_path=True, path_type=Path)
+_TASKS_PER_STAGE = 8
+"""An installation makes 20 changes an hour by default, so each group of tasks gets a new one."""
 
 
 class OpenCluster(Application):
@@ -61,7 +67,7 @@ def main(names: tuple[str, ...], tasks_folder: Path, folder: Path, cache: Path |
         tasks = load_tasks(tasks_folder, names)
         finished_names = read_results(folder / "results").keys()
         if open_tasks := [task for task in tasks if task.name not in finished_names]:
-            _run_tasks(open_tasks, folder, cache, batch)
+            _run_stages(open_tasks, folder, cache, batch)
     except LabError as error:
         raise click.ClickException(str(error)) from None
     results = read_results(folder / "results")
@@ -75,30 +81,47 @@ def main(names: tuple[str, ...], tasks_folder: Path, folder: Path, cache: Path |
     raise SystemExit(0 if all(figure.holds for figure in figures) else 1)
 
 
-def _run_tasks(tasks: Sequence[Task], folder: Path, cache: Path | None, batch: int) -> None:
-    stage_folder = folder / f"stage-{len(list(folder.glob('stage-*'))) + 1}"
-    locks = {namespace: threading.Lock() for task in tasks for namespace in task.list_namespaces()}
-    with open_stage(stage_folder, folder / "player", cache, application_type=OpenCluster) as stage:
-        team = Team(stage)
-
-        def run_task_alone(task: Task) -> None:
-            with ExitStack() as stack:
-                for namespace in task.list_namespaces():
-                    stack.enter_context(locks[namespace])
+def _run_stages(tasks: Sequence[Task], folder: Path, cache: Path | None, batch: int) -> None:
+    """One queue serves all stages, so that the player stays."""
+    run_folder = folder / f"run-{len(list(folder.glob('run-*'))) + 1}"
+    run_folder.mkdir(parents=True)
+    model = ModelQueue(run_folder / "calls", Timeline(run_folder / "replies.txt"))
+    with serve_commands(model.build_player_commands(), folder / "player/model"), ExitStack() as stack:
+        stack.callback(model.close_queue)
+        for number, group in enumerate(batched(tasks, _TASKS_PER_STAGE, strict=False), start=1):
+            stage_folder = run_folder / f"stage-{number}"
+            with open_stage(
+                stage_folder, stage_folder, cache, application_type=OpenCluster, ask_model=model.ask_player
+            ) as stage:
+                report_progress(f"stage {number} is ready: the player runs {folder / 'player/model'} next")
                 try:
-                    _run_task(task, team, folder / "results")
-                except Exception as error:  # The other tasks go on, and the next run repeats this one.
-                    report_progress(f"{task.name} is not finished: {error!r}")
+                    _run_tasks(group, stage, folder / "results", batch)
+                finally:
+                    stage.installation.stop_service()
+                    model.fail_open_requests()
 
-        report_progress(f"the stage is ready: the player runs {folder / 'player/model'} next")
-        pool = ThreadPoolExecutor(batch)
-        try:
-            futures = [pool.submit(run_task_alone, task) for task in tasks]
-            while wait(futures, timeout=1).not_done:
-                stage.workspace.record_posts()
-        finally:
-            team.stop_event.set()
-            pool.shutdown(cancel_futures=True)
+
+def _run_tasks(tasks: Sequence[Task], stage: Stage, results_folder: Path, batch: int) -> None:
+    team = Team(stage)
+    locks = {namespace: threading.Lock() for task in tasks for namespace in task.list_namespaces()}
+
+    def run_task_alone(task: Task) -> None:
+        with ExitStack() as stack:
+            for namespace in task.list_namespaces():
+                stack.enter_context(locks[namespace])
+            try:
+                _run_task(task, team, results_folder)
+            except Exception as error:  # The other tasks go on, and the next run repeats this one.
+                report_progress(f"{task.name} is not finished: {error!r}")
+
+    pool = ThreadPoolExecutor(batch)
+    try:
+        futures = [pool.submit(run_task_alone, task) for task in tasks]
+        while wait(futures, timeout=1).not_done:
+            stage.workspace.record_posts()
+    finally:
+        team.stop_event.set()
+        pool.shutdown(cancel_futures=True)
 
 
 def _run_task(task: Task, team: Team, results_folder: Path) -> None:
@@ -113,7 +136,7 @@ def _run_task(task: Task, team: Team, results_folder: Path) -> None:
         attempt = team.work_on_prompt(task.prompt)
         thread_text = stage.workspace.render_threads(attempt.thread)
         verdict = task.run_script("verifier", cluster)
-        result = TaskResult(**dict(attempt), stage=stage.folder.name, has_passed=verdict.exit_code == 0)
+        result = TaskResult(**dict(attempt), stage=str(stage.folder), has_passed=verdict.exit_code == 0)
         transcript = f"=== setup\n{setup.output}\n{thread_text}\n\n=== verifier\n{verdict.output}"
         write_result(results_folder, task.name, result, transcript)
         report_progress(describe_result(task.name, result))

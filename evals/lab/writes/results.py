@@ -51,7 +51,7 @@ class Attempt(BaseModel):
 
 
 class TaskResult(Attempt):
-    """`stage` is the folder with the model's calls and the services' logs."""
+    """`stage` is the folder with the timeline and the services' logs."""
 
     stage: str
     has_passed: bool

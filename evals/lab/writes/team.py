@@ -87,6 +87,8 @@ class Team:
                 if change["decisions"] == earlier_decisions:
                     attempt.refusals.append(reply)
         change = self._wait_for_change(change_id, "APPROVED", "CLAIMED")
+        if "cap_delay" in change:
+            attempt.refusals.append(change["cap_delay"]["text"])
         if not was_proposed:
             attempt.refusals.append(change["note"])
         return ChangeRecord.from_document(change, was_proposed=was_proposed)
