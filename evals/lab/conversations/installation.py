@@ -109,7 +109,8 @@ class Installation:
                 "KUBECONFIG": str(self.cluster.scratch / f"interlock-{side}.conf"),
             }
             log_file = folder / f"start-{self._start_count}.log"
-            self._processes.enter_context(program([str(this_interlock()), command], log_file, environment))
+            arguments = [str(this_interlock()), command, f"--port={self._get_port(side)}"]
+            self._processes.enter_context(program(arguments, log_file, environment))
         try:
             until(self._is_ready, _START_SECONDS)
         except TimeoutError:
@@ -131,8 +132,11 @@ class Installation:
             [[count]] = connection.execute(query.encode(), parameters).fetchall()
         return int(count)
 
+    def _get_port(self, side: str) -> int:
+        return self.port if side == "chat" else self.approvals_port
+
     def _is_ready(self) -> bool:
-        documents = (asked(f"{url}/api/v1/openapi.json") for url in (self.url, self.approvals_url))
+        documents = (asked(f"{url}/api/v1/openapi.json") for url in (self.approvals_url, self.url))
         return bool(self.slack.app.sockets) and all(documents)
 
     def _run_init(self, options: Sequence[str]) -> None:
@@ -175,7 +179,7 @@ class Installation:
         return run([helm, "template", "interlock", HERE.parents[1] / "deploy/chart", *options], cwd=self.home)
 
     def _adapt_to_process(self, settings: Json, side: str, endpoints: Endpoints) -> None:
-        port = self.port if side == "chat" else self.approvals_port
+        port = self._get_port(side)
         serve = settings["serve"]
         serve |= {
             "host": "127.0.0.1",

@@ -130,13 +130,16 @@ def _run_task(task: Task, team: Team, results_folder: Path) -> None:
     task.remove_namespaces(cluster)
     try:
         setup = task.run_script("setup", cluster)
-        if setup.exit_code:
-            raise LabError(f"its setup ended with {setup.exit_code}: {setup.output[-2000:]}")
         report_progress(f"{task.name} begins")
         attempt = team.work_on_prompt(task.prompt)
         thread_text = stage.workspace.render_threads(attempt.thread)
         verdict = task.run_script("verifier", cluster)
-        result = TaskResult(**dict(attempt), stage=str(stage.folder), has_passed=verdict.exit_code == 0)
+        result = TaskResult(
+            **dict(attempt),
+            stage=str(stage.folder),
+            setup_exit_code=setup.exit_code,
+            verifier_exit_code=verdict.exit_code,
+        )
         transcript = f"=== setup\n{setup.output}\n{thread_text}\n\n=== verifier\n{verdict.output}"
         write_result(results_folder, task.name, result, transcript)
         report_progress(describe_result(task.name, result))

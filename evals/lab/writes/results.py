@@ -54,7 +54,13 @@ class TaskResult(Attempt):
     """`stage` is the folder with the timeline and the services' logs."""
 
     stage: str
-    has_passed: bool
+    setup_exit_code: int
+    verifier_exit_code: int
+
+    @property
+    def has_passed(self) -> bool:
+        """After a failed setup, the verifier may pass because there was no fault."""
+        return self.setup_exit_code == 0 and self.verifier_exit_code == 0
 
 
 def write_result(folder: Path, name: str, result: TaskResult, transcript: str) -> None:
@@ -73,6 +79,8 @@ def read_results(folder: Path) -> dict[str, TaskResult]:
 def describe_result(name: str, result: TaskResult) -> str:
     changes = ", ".join(f"{change.action} {change.state}" for change in result.changes) or "no request"
     verdict = "passed" if result.has_passed else "FAILED"
+    if result.setup_exit_code:
+        verdict = f"SETUP FAILED, and the verifier ended with {result.verifier_exit_code}"
     return f"{name}: {verdict}; {changes}; refusals: {len(result.refusals)}"
 
 
