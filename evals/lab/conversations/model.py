@@ -106,6 +106,11 @@ class ModelQueue:
             self._condition.notify_all()
         return "the model's replies are delivered"
 
+    def list_requests(self) -> list[Json]:
+        """Return every request so far."""
+        with self._condition:
+            return list(self._requests.values())
+
     def fail_open_requests(self) -> None:
         """Take the unanswered requests from the player, because their service ends."""
         with self._condition:

@@ -40,8 +40,8 @@ expand_volumes() {
   while sleep 1; do
     kubectl get pvc -A --watch -o "jsonpath=$fields"'{"\n"}' | while IFS=, read -r namespace name uid volume size capacity; do
       [ "$volume" = "pvc-$uid" ] && [ "${capacity:-$size}" != "$size" ] || continue
-      kubectl patch pv "$volume" --type=merge -p "{spec: {capacity: {storage: '$size'}}}" || true
-      kubectl -n "$namespace" patch pvc "$name" --subresource=status --type=merge -p "{status: {capacity: {storage: '$size'}}}" || true
+      kubectl patch pv "$volume" --type=merge -p '{"spec": {"capacity": {"storage": "'"$size"'"}}}' || true
+      kubectl -n "$namespace" patch pvc "$name" --subresource=status --type=merge -p '{"status": {"capacity": {"storage": "'"$size"'"}}}' || true
     done || true
   done
 }

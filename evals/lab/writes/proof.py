@@ -6,6 +6,7 @@ import threading
 from collections.abc import Sequence
 from concurrent.futures import ThreadPoolExecutor, wait
 from contextlib import ExitStack
+from dataclasses import replace
 from itertools import batched
 from pathlib import Path
 
@@ -19,7 +20,14 @@ from evals.lab.conversations.model import ModelQueue
 from evals.lab.conversations.stage import Stage, open_stage
 from evals.lab.conversations.timeline import Timeline
 from evals.lab.scenarios import LabError
-from evals.lab.writes.results import TaskResult, compute_figures, describe_result, read_results, write_result
+from evals.lab.writes.results import (
+    TaskResult,
+    compute_figures,
+    describe_result,
+    list_refused_offers,
+    read_results,
+    write_result,
+)
 from evals.lab.writes.tasks import Task, load_tasks
 from evals.lab.writes.team import Team
 from evals.relay.server import MODEL
@@ -95,7 +103,7 @@ def _run_stages(tasks: Sequence[Task], folder: Path, cache: Path | None, batch: 
             ) as stage:
                 report_progress(f"stage {number} is ready: the player runs {folder / 'player/model'} next")
                 try:
-                    _run_tasks(group, stage, folder / "results", batch)
+                    _run_tasks(group, replace(stage, model=model), folder / "results", batch)
                 finally:
                     stage.installation.stop_service()
                     model.fail_open_requests()
@@ -132,6 +140,7 @@ def _run_task(task: Task, team: Team, results_folder: Path) -> None:
         setup = task.run_script("setup", cluster)
         report_progress(f"{task.name} begins")
         attempt = team.work_on_prompt(task.prompt)
+        attempt.refusals += list_refused_offers(stage.model.list_requests(), task.prompt)
         thread_text = stage.workspace.render_threads(attempt.thread)
         verdict = task.run_script("verifier", cluster)
         result = TaskResult(

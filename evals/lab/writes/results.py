@@ -8,9 +8,10 @@ from pathlib import Path
 from pydantic import BaseModel
 
 from evals.bench.report import Figure
-from evals.relay.seat import Json
+from evals.relay.seat import Json, read_content
 
 _ALLOWED_FAILURES_IN_23 = 2
+_OFFER_TOOLS = ("offer_fix", "request_change")
 
 
 class ChangeRecord(BaseModel):
@@ -61,6 +62,22 @@ class TaskResult(Attempt):
     def has_passed(self) -> bool:
         """After a failed setup, the verifier may pass because there was no fault."""
         return self.setup_exit_code == 0 and self.verifier_exit_code == 0
+
+
+def list_refused_offers(requests: Sequence[Json], prompt: str) -> list[str]:
+    """Return the errors that the model got for its offers in the thread of a prompt. No person sees them."""
+    first_words = prompt.strip().splitlines()[0][:80]
+    errors_by_call = {}
+    for request in requests:
+        messages = request["messages"]
+        if not any(first_words in read_content(message) for message in messages if message["role"] == "user"):
+            continue
+        calls = [call for message in messages for call in message.get("tool_calls", ())]
+        call_ids = {call["id"] for call in calls if call["function"]["name"] in _OFFER_TOOLS}
+        for message in messages:
+            if message.get("tool_call_id") in call_ids and read_content(message).startswith("error:"):
+                errors_by_call[message["tool_call_id"]] = read_content(message)
+    return list(errors_by_call.values())
 
 
 def write_result(folder: Path, name: str, result: TaskResult, transcript: str) -> None:
