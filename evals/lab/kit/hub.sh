@@ -4,7 +4,34 @@
 . "$(dirname "$0")/common.sh"
 mirror=$RUN/etc/registries/docker.io
 [ ! -e "$mirror" ] || exit 0
-publish() { "$KIT/push.sh" "$("$KIT/images.sh" "$1")" "${@:2}"; }
+work=$RUN/hub
+ctr() { "$KIT/in.sh" ctr -n push "$@"; } # The kubelet does not see this containerd namespace.
+
+# read_blob DIGEST prints a blob. add_blob stores its input as one, and prints the digest and the size.
+read_blob() { cat "$work/blobs/${1/://}"; }
+add_blob() {
+  local text sum; text=$(cat); sum=$(sha256sum <<< "$text" | cut -d' ' -f1)
+  cat <<< "$text" > "$work/blobs/sha256/$sum"
+  echo "{\"digest\": \"sha256:$sum\", \"size\": $(stat -c %s "$work/blobs/sha256/$sum")}"
+}
+
+# publish RECIPE NAME:TAG...: each name gets a digest of its own, or a pod's status would name another tag.
+publish() {
+  local index manifest config descriptor name
+  rm -rf "$work"; mkdir "$work"; tar -C "$work" -xf "$("$KIT/images.sh" "$1")"; shift
+  index=$(cat "$work/index.json")
+  manifest=$(read_blob "$(jq -r '.manifests[0].digest' <<< "$index")")
+  config=$(read_blob "$(jq -r .config.digest <<< "$manifest")")
+  for name; do
+    descriptor=$(jq --arg name "$name" '.config.Labels = {name: $name}' <<< "$config" | add_blob)
+    descriptor=$(jq ".config += $descriptor" <<< "$manifest" | add_blob)
+    jq --arg name "127.0.0.1:5000/$name" ".manifests[0] + $descriptor"' | .annotations[] = $name' <<< "$index"
+  done | jq -s '{schemaVersion: 2, manifests: .}' > "$work/index.json"
+  tar -C "$work" -c oci-layout index.json blobs | ctr images import --no-unpack - > /dev/null
+  for name; do ctr images push --plain-http "127.0.0.1:5000/$name" > /dev/null; done
+  ctr images rm "${@/#/127.0.0.1:5000/}" > /dev/null; rm -rf "$work"
+}
+
 publish hub-nginx library/nginx:{latest,alpine,{1,stable,mainline,1.{20..29}}{,-alpine}} \
   library/nginx:1.{14.2,21.6,22.0,22.1,24.0,25.3,25.5,26.2,26.3,27.0,27.4,27.5,28.0,29.0,29.1}
 publish hub-httpd library/httpd:{latest,alpine,{2,2.4}{,-alpine}}

@@ -141,7 +141,7 @@ def _run_task(task: Task, team: Team, results_folder: Path) -> None:
         report_progress(f"{task.name} begins")
         attempt = team.work_on_prompt(task.prompt)
         attempt.refusals += list_refused_offers(stage.model.list_requests(), task.prompt)
-        thread_text = stage.workspace.render_threads(attempt.thread)
+        thread_text = team.render_transcript(attempt)
         verdict = task.run_script("verifier", cluster)
         result = TaskResult(
             **dict(attempt),

@@ -2,13 +2,14 @@
 
 from __future__ import annotations
 
+import json
 import threading
 import time
 from collections.abc import Callable
 from dataclasses import dataclass, field
 
 from evals.lab.conversations.stage import Stage
-from evals.lab.conversations.workspace import Post, list_buttons
+from evals.lab.conversations.workspace import CHANNEL, Post, list_buttons
 from evals.lab.scenarios import LabError
 from evals.lab.writes.results import Attempt, ChangeRecord
 from evals.relay.seat import Json
@@ -38,29 +39,35 @@ class Team:
         workspace = self.stage.workspace
         thread = workspace.send_message(_REQUESTER, "new", f"@interlock {prompt}").split()[-1]
         attempt = Attempt(thread=thread)
-        old_posts: list[Post] = []
+        old_names: set[str] = set()
+        lane = self._find_lane(thread)
         delivery_count = 0
         for round_number in range(1, _MAX_ROUNDS + 1):
-            self._wait_for_answer(thread, delivery_count)
-            new_posts = self._list_posts(thread)[len(old_posts) :]
+            self._wait_for_deliveries("lane", lane, delivery_count)
+            new_posts = [post for post in self._list_posts(attempt) if post.name not in old_names]
             offer = _find_button(new_posts, _is_offer)
             if not offer and round_number > 1:
                 break
             change = self._request_offer(attempt, *offer) if offer else None
             if change:
+                attempt.conversation = change["conversation"]
                 attempt.changes.append(self._finish_change(change["id"], attempt))
             if round_number < _MAX_ROUNDS:
-                hand_over = self._find_hand_over(thread, change["id"]) if change else None
-                old_posts = self._list_posts(thread)
-                delivery_count, _ = self._count_deliveries("lane", self._find_lane(thread))
+                hand_over = self._find_hand_over(attempt, change["id"]) if change else None
+                old_names = {post.name for post in self._list_posts(attempt)}
+                lane = self._find_lane(hand_over.thread if hand_over else thread)
+                delivery_count, _ = self._count_deliveries("lane", lane)
                 self._ask_to_go_on(thread, hand_over)
         return attempt
+
+    def render_transcript(self, attempt: Attempt) -> str:
+        return "\n\n".join(post.text for post in self._list_posts(attempt) if not post.is_deleted)
 
     def _request_offer(self, attempt: Attempt, post: Post, button: Json) -> Json | None:
         """Return the new change. One press runs at a time, so that each change and private reply has one cause."""
         with self._press_lock:
             known_ids = {change["id"] for change in self.stage.pages.fetch_changes(_REQUESTER)}
-            post_count = len(self._list_posts(attempt.thread))
+            post_count = len(self._list_posts(attempt))
             page_text = ""
             if "url" in button:
                 page_text = self.stage.pages.confirm_offer(_REQUESTER, button["url"])
@@ -69,7 +76,7 @@ class Team:
                 self.stage.workspace.press_button(_REQUESTER, post.name, button["text"]["text"])
                 self._wait_for_deliveries("kind", PRESS_KIND, press_count)
             changes = self.stage.pages.fetch_changes(_REQUESTER)
-            replies = [reply.text for reply in self._list_posts(attempt.thread)[post_count:]]
+            replies = [reply.text for reply in self._list_posts(attempt)[post_count:]]
         change = next((change for change in changes if change["id"] not in known_ids), None)
         if change is None:
             attempt.refusals.append(page_text or "\n".join(replies) or "the press had no effect")
@@ -100,7 +107,7 @@ class Team:
         self._wait_until(lambda: fetch_change()["state"] not in passing_states, _CHANGE_SECONDS)
         return fetch_change()
 
-    def _find_hand_over(self, thread: str, change_id: str) -> Post | None:
+    def _find_hand_over(self, attempt: Attempt, change_id: str) -> Post | None:
         """Return the message whose button gives this command's output to the conversation."""
         if not self.stage.pages.fetch_change(_REQUESTER, change_id).get("output"):
             return None
@@ -108,8 +115,8 @@ class Team:
         def is_hand_over(button: Json) -> bool:
             return button["text"]["text"] == HAND_OVER_LABEL and button["value"] == change_id
 
-        self._wait_until(lambda: _find_button(self._list_posts(thread), is_hand_over), _SLACK_SECONDS)
-        match = _find_button(self._list_posts(thread), is_hand_over)
+        self._wait_until(lambda: _find_button(self._list_posts(attempt), is_hand_over), _SLACK_SECONDS)
+        match = _find_button(self._list_posts(attempt), is_hand_over)
         return match[0] if match else None
 
     def _ask_to_go_on(self, thread: str, hand_over: Post | None) -> None:
@@ -118,9 +125,6 @@ class Team:
             return
         with self._press_lock:
             self.stage.workspace.press_button(_REQUESTER, hand_over.name, HAND_OVER_LABEL)
-
-    def _wait_for_answer(self, thread: str, earlier_count: int) -> None:
-        self._wait_for_deliveries("lane", self._find_lane(thread), earlier_count)
 
     def _wait_for_deliveries(self, column: str, value: str, earlier_count: int) -> None:
         """Wait until the inbox has got a further delivery, and has finished all of them."""
@@ -142,8 +146,16 @@ class Team:
     def _find_lane(self, thread: str) -> str:
         return format_thread_lane(*self.stage.workspace.find_thread(thread))
 
-    def _list_posts(self, thread: str) -> list[Post]:
-        return [post for post in self.stage.workspace.record_posts() if post.thread == thread]
+    def _list_posts(self, attempt: Attempt) -> list[Post]:
+        """An answer that rests on a command's output is a direct message, whose buttons name the conversation."""
+        posts = self.stage.workspace.record_posts()
+        threads = {attempt.thread}
+        if attempt.conversation:
+            direct_posts = [post for post in posts if post.message.get("channel") != CHANNEL]
+            threads |= {
+                post.thread for post in direct_posts if attempt.conversation in json.dumps(post.message)
+            }
+        return [post for post in posts if post.thread in threads]
 
     def _wait_until(self, condition: Callable[[], object], seconds: float) -> bool:
         deadline = time.monotonic() + seconds
