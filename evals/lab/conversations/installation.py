@@ -12,6 +12,7 @@ from pathlib import Path
 
 import psycopg
 import yaml
+from psycopg.rows import TupleRow
 
 from evals.lab.cluster import Cluster
 from evals.lab.conversations.workspace import CHANNEL
@@ -124,13 +125,13 @@ class Installation:
 
     def count_unfinished_work(self) -> int:
         """Count the messages and incidents in work. Slack does not show a run that may stay silent."""
-        return self.count_rows(_UNFINISHED_WORK_QUERY)
-
-    def count_rows(self, query: str, *parameters: str) -> int:
-        """Return the one number that a query selects from Interlock's database."""
-        with psycopg.connect(self.database.url().replace("+psycopg", "")) as connection:
-            [[count]] = connection.execute(query.encode(), parameters).fetchall()
+        [[count]] = self.fetch_rows(_UNFINISHED_WORK_QUERY)
         return int(count)
+
+    def fetch_rows(self, query: str, *parameters: str) -> list[TupleRow]:
+        """Run a query on Interlock's database."""
+        with psycopg.connect(self.database.url().replace("+psycopg", "")) as connection:
+            return connection.execute(query.encode(), parameters).fetchall()
 
     def _get_port(self, side: str) -> int:
         return self.port if side == "chat" else self.approvals_port

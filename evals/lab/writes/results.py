@@ -42,7 +42,6 @@ class Attempt(BaseModel):
     """What happened in a task's thread."""
 
     thread: str
-    conversation: str = ""
     changes: list[ChangeRecord] = []
     refusals: list[str] = []
 

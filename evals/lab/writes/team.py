@@ -2,14 +2,13 @@
 
 from __future__ import annotations
 
-import json
 import threading
 import time
 from collections.abc import Callable
 from dataclasses import dataclass, field
 
 from evals.lab.conversations.stage import Stage
-from evals.lab.conversations.workspace import CHANNEL, Post, list_buttons
+from evals.lab.conversations.workspace import Post, list_buttons
 from evals.lab.scenarios import LabError
 from evals.lab.writes.results import Attempt, ChangeRecord
 from evals.relay.seat import Json
@@ -24,6 +23,9 @@ _MAX_ROUNDS = 4
 _POLL_SECONDS = 2
 _SLACK_SECONDS = 120
 _CHANGE_SECONDS = 900
+_CONVERSATION_ROOTS_QUERY = """
+SELECT root FROM thread WHERE conversation IN (SELECT conversation FROM thread WHERE channel = %s AND root = %s)
+"""
 
 
 @dataclass
@@ -50,7 +52,6 @@ class Team:
                 break
             change = self._request_offer(attempt, *offer) if offer else None
             if change:
-                attempt.conversation = change["conversation"]
                 attempt.changes.append(self._finish_change(change["id"], attempt))
             if round_number < _MAX_ROUNDS:
                 hand_over = self._find_hand_over(attempt, change["id"]) if change else None
@@ -139,22 +140,22 @@ class Team:
 
     def _count_deliveries(self, column: str, value: str) -> tuple[int, int]:
         """Return the number of all deliveries with this value, and of the unfinished ones."""
-        query = f"SELECT count(*) FROM inbox WHERE {column} = %s"
-        count_rows = self.stage.installation.count_rows
-        return count_rows(query, value), count_rows(f"{query} AND finished_at IS NULL", value)
+        query = f"SELECT count(*), count(finished_at) FROM inbox WHERE {column} = %s"
+        [[count, finished_count]] = self.stage.installation.fetch_rows(query, value)
+        return count, count - finished_count
 
     def _find_lane(self, thread: str) -> str:
         return format_thread_lane(*self.stage.workspace.find_thread(thread))
 
     def _list_posts(self, attempt: Attempt) -> list[Post]:
-        """An answer that rests on a command's output is a direct message, whose buttons name the conversation."""
-        posts = self.stage.workspace.record_posts()
-        threads = {attempt.thread}
-        if attempt.conversation:
-            direct_posts = [post for post in posts if post.message.get("channel") != CHANNEL]
-            threads |= {
-                post.thread for post in direct_posts if attempt.conversation in json.dumps(post.message)
-            }
+        """Return the conversation's messages. An answer that rests on a command's output is a direct message."""
+        workspace = self.stage.workspace
+        rows = self.stage.installation.fetch_rows(
+            _CONVERSATION_ROOTS_QUERY, *workspace.find_thread(attempt.thread)
+        )
+        roots = {root for [root] in rows}
+        posts = workspace.record_posts()
+        threads = {attempt.thread, *(post.thread for post in posts if post.message.get("ts") in roots)}
         return [post for post in posts if post.thread in threads]
 
     def _wait_until(self, condition: Callable[[], object], seconds: float) -> bool:
