@@ -5,6 +5,8 @@ A controller may report only after a while, so such an object is watched for `st
 
 from __future__ import annotations
 
+from typing import Literal
+
 from interlock.approvals.clusters.job_endings import EndedJob, find_job_ending
 from interlock.approvals.contract.model import EffectStatus, build_effect_status
 from interlock.core.clusters.discovery import is_built_in_group
@@ -44,7 +46,7 @@ def _check_job(job: KubeObject) -> EffectStatus:
     if ending is None:
         return build_effect_status("verified", f"{job} was created, and has not ended yet")
     ended_job = EndedJob(job.namespace, job.name, ending)
-    state = "failed" if ending.outcome == "failed" else "verified"
+    state: Literal["failed", "verified"] = "failed" if ending.outcome == "failed" else "verified"
     return EffectStatus(state, Untrusted(ended_job.format_sentence()), job=ended_job)
 
 
