@@ -156,7 +156,10 @@ class Installation:
             self.cluster.kubectl("delete", kind_names, "-A", "-l", "app.kubernetes.io/instance=interlock")
         namespace = self.cluster.kubectl("create", "namespace", "interlock", "--dry-run=client", "-oyaml")
         self.cluster.kubectl("apply", "-f-", stdin=namespace)
-        self.cluster.kubectl("-n", "interlock", "apply", "-f-", stdin=self._render_templates("rbac", "edits"))
+        documents = list(filter(None, yaml.safe_load_all(self._render_templates("rbac", "edits"))))
+        for document in documents:  # kubectl's -n would refuse the bindings in open namespaces.
+            document["metadata"].setdefault("namespace", "interlock")
+        self.cluster.kubectl("apply", "-f-", stdin=yaml.safe_dump_all(documents))
 
     def _write_keys(self) -> None:
         (self.home / "keys").mkdir()

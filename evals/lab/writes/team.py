@@ -50,6 +50,8 @@ class Team:
             offer = _find_button(new_posts, _is_offer)
             if not offer and round_number > 1:
                 break
+            if offer:  # In the channel, the model would not get its earlier private answer.
+                thread = offer[0].thread
             change = self._request_offer(attempt, *offer) if offer else None
             if change:
                 attempt.changes.append(self._finish_change(change["id"], attempt))
