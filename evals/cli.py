@@ -89,7 +89,7 @@ def run(
 
 @main.command()
 def table() -> None:
-    """Write the tables in evals/RESULTS.md and docs/figures.md from the rows in evals/results."""
+    """Write the tables in evals/RESULTS.md from the rows in evals/results."""
     for page in PAGES:
         page_text = page.read_text(encoding="utf-8")
         page.write_text(replace_tables(page_text, read_rows(RESULTS)), encoding="utf-8")

@@ -1,4 +1,4 @@
-"""Writes the tables of figures in evals/RESULTS.md and docs/figures.md from the committed rows."""
+"""Writes the tables of figures in evals/RESULTS.md from the committed rows."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from evals.places import ROOT
 from evals.rows import BUILT_IN, GROWTH_OF_INPUT, Counts, Measurement, Row, Timing, pooled
 
 _MANUAL_PAGE = ROOT / "docs/figures.md"
-PAGES = (ROOT / "evals/RESULTS.md", _MANUAL_PAGE)
+PAGES = (ROOT / "evals/RESULTS.md",)
 BLOCK = re.compile(r"(<!-- python -m evals table: (\w+) -->\n).*?(<!-- end -->)", re.DOTALL)
 _OUTCOME_HEADINGS = ("asked", "right (95 % interval)", "partly", "wrong", "abstained")
 _TIMING_HEADINGS = ("Feature", "Through", "Usual", "Tenfold", "Growth", "Peer", "Ratio")

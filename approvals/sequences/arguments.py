@@ -47,9 +47,9 @@ class ApplyArgs(SequenceArgs):
     """A caller gives `manifest`, its request stores `objects`, and the proposal signs `steps` and `unchanged`."""
 
     manifest: str = Field(
-        "", description=f"YAML or JSON text with up to {MAX_OBJECTS} objects, and no Secret"
+        default="", description=f"YAML or JSON text with up to {MAX_OBJECTS} objects, and no Secret"
     )
-    namespace: Namespace | Literal[""] = Field("", description="for the objects that name none")
+    namespace: Namespace | Literal[""] = Field(default="", description="for the objects that name none")
     objects: list[JsonValue] = Field(default_factory=list, description="the manifest's objects")
     steps: list[StepRequest] = Field(
         default_factory=list, max_length=MAX_OBJECTS, description="set by the preview, or by an undo"

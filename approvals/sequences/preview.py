@@ -280,11 +280,9 @@ def _combine_assessments(previews: Sequence[StepPreview]) -> Assessment:
         for risk in (requested_risk, assessment.raise_risk(requested_risk)):
             implied_actions.add(ImpliedAction(step.action.name, risk, step.target.namespace))
         implied_actions.update(assessment.implied_actions)
-    high_risk_objects = (
-        entry.step for entry in previews if entry.is_high_risk and entry.step.is_named_by_object
-    )
+    high_risk_steps = (entry.step for entry in previews if entry.is_high_risk)
     measured_actions = {
-        ImpliedAction(step.action.name, "high", step.target.namespace) for step in high_risk_objects
+        ImpliedAction(step.action.name, "high", step.target.namespace) for step in high_risk_steps
     }
     return Assessment(
         implied_actions=tuple(sorted(implied_actions | measured_actions)),

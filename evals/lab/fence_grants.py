@@ -203,7 +203,7 @@ def _apply_manifests(cluster: Cluster, manifests: Sequence[Json]) -> Iterator[No
 
 def _build_definition(name: str, kind: str, scope: str) -> Json:
     plural, _, group = name.partition(".")
-    version = {
+    version: Json = {
         "name": "v1alpha1" if group == "argoproj.io" else "v1",
         "served": True,
         "storage": True,

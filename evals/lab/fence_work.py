@@ -119,7 +119,7 @@ def _run_change(cluster: Cluster, folder: Path, action: str, args: Json) -> str:
     """Return `SUCCEEDED`, or what went wrong."""
 
     def run_interlock(*arguments: str) -> Json:
-        argv = [this_interlock(), *arguments, "--reason=lab", "--json"]
+        argv = [str(this_interlock()), *arguments, "--reason=lab", "--json"]
         output = run(argv, environment=cluster.environment(), cwd=folder, accept=(0, _NEEDS_DECISION))
         document: Json = json.loads(output)
         return document

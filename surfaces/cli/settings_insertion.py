@@ -68,9 +68,10 @@ def _require_settings(text: str, expected_settings: Document, path: Sequence[str
 def _insert_entries(text: str, path: Sequence[str], entries: list[JsonValue]) -> str:
     node = yaml.compose(text, yaml.SafeLoader)
     for name in path:
-        node = next((value for key, value in node.value if key.value == name), None)
-        if node is None:  # The list comes from a merged mapping.
-            return text
+        children = node.value if isinstance(node, yaml.MappingNode) else []
+        node = next((value for key, value in children if key.value == name), None)
+    if not isinstance(node, yaml.SequenceNode):  # The list comes from a merged mapping.
+        return text
     if node.flow_style:
         position = text.index("[", node.start_mark.index) + 1
         addition = ", ".join(map(json.dumps, entries)) + (", " if node.value else "")

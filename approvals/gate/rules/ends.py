@@ -312,7 +312,7 @@ def _plan_step_return(
         assessment = step.action.assess_preview(
             step.args, ObservedState(subject, None, revisions), diff, context
         )
-    write_findings = assess_written_objects([(written, earlier)], context, revisions)
+    write_findings = assess_written_objects([(written, earlier)], context, [revisions])
     findings = excuse_earlier_counts((*assessment.findings, *write_findings.findings))
     diff = step.action.reduce_diff(step.args, diff)
     if reversal.is_restart:

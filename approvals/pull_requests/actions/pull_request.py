@@ -304,7 +304,7 @@ def _list_object_harms(
     """Return the harms that the object alone shows. The text is signed, so no live figure may enter it."""
     versions = (live_state.object.raw, changed_object)
     offline_context = replace(context, cluster_reader=None)
-    findings = assess_written_objects([versions], offline_context, live_state.related_objects).findings
+    findings = assess_written_objects([versions], offline_context, [live_state.related_objects]).findings
     return [finding for finding in findings if finding.is_harm and not finding.is_measured]
 
 

@@ -46,7 +46,7 @@ class ApplyManifests(RunSteps):
         if args.steps:
             return args
         documents = parse_manifest(args.manifest) if args.manifest else args.objects
-        return ApplyArgs(cluster=args.cluster, objects=extract_objects(documents, args.namespace))
+        return ApplyArgs(cluster=args.cluster, objects=[*extract_objects(documents, args.namespace)])
 
     @override
     def assess_risk(self, args: SequenceArgs) -> Risk:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Mapping
 from datetime import datetime
-from typing import NoReturn, override
+from typing import ClassVar, NoReturn, override
 
 from pydantic import JsonValue
 
@@ -45,8 +45,8 @@ class RunSteps(Action[SequenceArgs]):
     effect_description = "every step is verified"
     undo_description = "undoing the steps that allow it, in reverse order, and then repeating any restart"
     risks = ("low", "medium", "high")
-    previewed_args = ("steps",)
-    args = SequenceArgs
+    previewed_args: ClassVar[tuple[str, ...]] = ("steps",)
+    args: type[SequenceArgs] = SequenceArgs
 
     @override
     def parse_args(self, raw_args: Mapping[str, JsonValue]) -> SequenceArgs:

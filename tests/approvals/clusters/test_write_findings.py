@@ -23,7 +23,7 @@ OTHER_IMAGE = {"image": "other.example/app:1"}
 
 def assess_versions(*versions, board=None, revisions=()):
     context = ActionContext(SystemClock(), FixedSurroundings(), board)
-    return assess_written_objects(versions, context, [KubeObject(revision) for revision in revisions])
+    return assess_written_objects(versions, context, [[KubeObject(revision) for revision in revisions]])
 
 
 def list_levels(write_findings):
