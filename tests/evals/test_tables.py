@@ -44,7 +44,7 @@ def test_the_manual_keeps_its_counts_to_itself_but_not_its_misses():
     miss = Measurement(name="right", value=15, unit="", target=">= 16", holds=False)
     rows = [
         build_row("bench-outage", figures=(miss,), passed=False),
-        build_row("lab-memory", Counts(right=15, partly=3), figures=(miss,)),
+        build_row("cloudopsbench", Counts(right=15, partly=3), figures=(miss,)),
     ]
     assert split_cells(render_unseen_table(rows)) == []
     assert [line[3:] for line in split_cells(render_missed_table(rows))] == [["right", "15", ">= 16"]] * 2

@@ -116,7 +116,7 @@ class Team:
             return None
 
         def is_hand_over(button: Json) -> bool:
-            return button["text"]["text"] == HAND_OVER_LABEL and button["value"] == change_id
+            return bool(button["text"]["text"] == HAND_OVER_LABEL and button["value"] == change_id)
 
         self._wait_until(lambda: _find_button(self._list_posts(attempt), is_hand_over), _SLACK_SECONDS)
         match = _find_button(self._list_posts(attempt), is_hand_over)

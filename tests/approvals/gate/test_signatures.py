@@ -84,6 +84,7 @@ OTHER: dict[str, Any] = {
     "returns": "chg-2",
     "keeps": "chg-2",
     "confined_to": ("shop",),
+    "is_open_and_harmless": True,
     "other_targets": (PROPOSAL.target,),
     "earlier_authors": ("oidc:ben",),
     "own_aliases": ("slack:T1/U1",),

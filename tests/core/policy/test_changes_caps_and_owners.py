@@ -118,11 +118,11 @@ def test_a_cap_applies_if_it_names_one_environment_of_the_cluster():
 def test_only_the_default_cap_counts_what_one_person_may_sign_apart():
     confined = replace(CASE, confined_to=("shop",))
     other_caps = caps({"pods": 9}, {"executions_per_hour": 1, "actions": ["drain"]})
-    assert [select_counted_changes(other_caps, change) for change in (confined, CASE)] == [
+    assert [select_counted_changes(other_caps, change).group for change in (confined, CASE)] == [
         "confined",
         "others",
     ]
-    assert select_counted_changes(caps({"pods": 9}, {"executions_per_hour": 1}), confined) == "all"
+    assert select_counted_changes(caps({"pods": 9}, {"executions_per_hour": 1}), confined).group == "all"
     assert "in prod-eu for changes that one person may sign, and 20" in over_cap(
         other_caps, confined, made(*range(20)), NOW
     )
