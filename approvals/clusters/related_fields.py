@@ -6,7 +6,7 @@ import json
 from collections.abc import Sequence
 
 from interlock.approvals.contract.context import ActionContext
-from interlock.approvals.contract.model import ObjectVersions
+from interlock.approvals.contract.model import ObjectVersions, list_net_versions
 from interlock.core.assessment.cluster import WORKLOAD_KINDS
 from interlock.core.assessment.live_objects import LiveObjects
 from interlock.core.assessment.related_fields import collect_terms, limit_related_lines, list_related_lines
@@ -28,8 +28,10 @@ def read_related_lines(
         return content if isinstance(content, dict) else {}
 
     live = LiveObjects(context.cluster_reader)
+    net_versions = list_net_versions(versions)
+    written_refs = {build_ref(KubeObject(before or after)) for before, after in net_versions}
     lines = []
-    for before, after in versions:
+    for before, after in net_versions:
         subject = KubeObject(before or after)
         changes = diff_objects(before, after).changes
         if (
@@ -43,7 +45,11 @@ def read_related_lines(
         neighbours = _list_neighbours(
             KubeObject(after or before), collect_terms(old_object, new_object), live
         )
-        documents = {_name_document(neighbour): redact_object(neighbour.raw) for neighbour in neighbours}
+        documents = {
+            _name_document(neighbour): redact_object(neighbour.raw)
+            for neighbour in neighbours
+            if build_ref(neighbour) not in written_refs  # Its present values need not stay.
+        }
         name = _name_document(subject)
         lines += list_related_lines(documents | {name: old_object}, documents | {name: new_object})
     return limit_related_lines([redactor.clean_text(escape_invisible_chars(line)) for line in lines])

@@ -101,9 +101,20 @@ def _dump_redacted(document: Object, redactor: Redactor) -> list[str]:
 def _iter_marked_lines(old_lines: Sequence[str], new_lines: Sequence[str]) -> Iterator[tuple[str, str]]:
     opcodes = SequenceMatcher(None, old_lines, new_lines).get_opcodes()
     for tag, old_start, old_end, new_start, new_end in opcodes:
-        yield from ((" " if tag == "equal" else "-", line) for line in old_lines[old_start:old_end])
-        if tag != "equal":
-            yield from (("+", line) for line in new_lines[new_start:new_end])
+        old_block = old_lines[old_start:old_end]
+        new_block = new_lines[new_start:new_end]
+        if tag == "equal":
+            yield from ((" ", line) for line in old_block)
+        elif _list_keys(old_block) == _list_keys(new_block):  # Each new value follows its old one.
+            for old_line, new_line in zip(old_block, new_block, strict=True):
+                yield from (("-", old_line), ("+", new_line))
+        else:
+            yield from (("-", line) for line in old_block)
+            yield from (("+", line) for line in new_block)
+
+
+def _list_keys(lines: Sequence[str]) -> list[str]:
+    return [line.partition(":")[0] for line in lines]
 
 
 def _measure_depth(line: str) -> int:

@@ -50,6 +50,11 @@ class CreateObject(ContentEdit[CreateObjectArgs]):
     args = CreateObjectArgs
 
     @override
+    def describe_undo(self, args: CreateObjectArgs) -> str:
+        is_single_run = args.resource in ("pods", "jobs.batch")
+        return f"{self.undo_description}; what it did stays" if is_single_run else self.undo_description
+
+    @override
     def resolve_history_args(self, args: CreateObjectArgs, find_version: VersionFinder) -> CreateObjectArgs:
         if not args.version:
             return args

@@ -29,7 +29,7 @@ class ApplyManifests(RunSteps):
     name = APPLY_ACTION
     title = "Apply manifests"
     effect_description = "every object is as asked; the workloads' pods stay Ready"
-    undo_description = "setting the changed fields back, and reversing each creation or deletion"
+    undo_description = "setting the fields back, and reversing each creation or deletion; what pods did stays"
     history_args = ("objects", "steps", "unchanged")
     previewed_args = history_args
     args = ApplyArgs

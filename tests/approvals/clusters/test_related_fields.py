@@ -41,6 +41,16 @@ def test_a_resized_workload_shows_its_settings_without_their_secrets():
     assert not any(secret in line for secret in (PASSWORD, PASSWORD[::-1], PASSWORD.upper()))
 
 
+def test_a_value_that_another_step_changes_is_not_called_unchanged():
+    settings = build_object("ConfigMap", "jvm", data={"JAVA_OPTS": "-Xmx3g"})
+    container = {"args": ["--quorum=3"], "envFrom": [{"configMapRef": {"name": "jvm"}}]}
+    edit = build_edit(settings, patch_object(settings, data={"JAVA_OPTS": "-Xmx1g"}))
+    with open_gate(build_workload(container=container), settings) as gate:
+        card = gate.request_steps(edit, build_step("scale", kind="Deployment", name="api", replicas=2)).card
+    assert "--quorum=3" in "".join(card.related)
+    assert "-Xmx3g" not in "".join(card.related)
+
+
 def test_a_deleted_config_map_names_the_workload_that_silently_loses_it():
     rules = build_object("ConfigMap", "rules", data={"a": "b"})
     reader = build_workload(container={"envFrom": [{"configMapRef": {"name": "rules", "optional": True}}]})

@@ -42,3 +42,14 @@ def test_a_value_is_shown_exactly_and_never_starts_a_line_of_the_card(data):
     object_diff = ObjectDiff(subject="ConfigMap shop/a", operation="create", lines=diff_yaml_lines([], lines))
     _, *shown_lines = "\n".join(object_diff.format_lines()).splitlines()
     assert all(line.startswith("  +") and line.isprintable() and len(line) <= 78 for line in shown_lines)
+
+
+def test_each_new_value_follows_its_old_one():
+    old_lines, new_lines = (dump_yaml_lines({"data": {"a": value, "b": value}}) for value in ("x", "y"))
+    assert diff_yaml_lines(old_lines, new_lines) == (
+        "  data:",
+        "-   a: x",
+        "+   a: y",
+        "-   b: x",
+        "+   b: y",
+    )
