@@ -21,10 +21,11 @@ Document = dict[str, JsonValue]
 DIRECTIVE = "$patch"
 CONTAINER_LISTS = ("containers", "initContainers")
 NAMED_LISTS = (*CONTAINER_LISTS, "env", "volumes")
-_ENTRY_KEYS = {
+_ENTRY_KEYS: dict[str, tuple[str, ...]] = {
     "volumeMounts": ("mountPath", "name"),
     "ports": ("name", "containerPort", "port"),
     "hostAliases": ("ip",),
+    "subjects": (),  # A name alone identifies none, and Kubernetes replaces the list.
 }
 
 

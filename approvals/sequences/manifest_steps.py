@@ -23,6 +23,7 @@ from interlock.approvals.sequences.arguments import (
     name_in_errors,
     parse_steps,
 )
+from interlock.approvals.sequences.manifest_merge import mark_whole_values
 from interlock.approvals.sequences.manifests import ObjectName, extract_fields
 from interlock.core.clusters.discovery import ResourceType
 from interlock.core.clusters.objects import KubeObject
@@ -48,6 +49,8 @@ def plan_object_steps(args: ApplyArgs, context: ActionContext) -> ApplyArgs:
         if live_object and name.is_namespace and not list_unmet_fields(live_object.raw, fields):
             unchanged_names.append(name)
             continue
+        if live_object:
+            fields = mark_whole_values(fields, live_object.raw)
         step_args: Document = {"kind": get_kind_name(resource), "name": name.name, "fields": fields}
         if name.namespace:
             step_args["namespace"] = name.namespace

@@ -107,7 +107,7 @@ class CreateObject(ContentEdit[CreateObjectArgs]):
         self, args: CreateObjectArgs, context: ActionContext, intent: WriteIntent
     ) -> EffectStatus:
         try:
-            return check_written_fields(self.fetch_target(args, context), args.fields, intent)
+            return check_written_fields(self.fetch_target(args, context), args.fields, intent, context)
         except NotFound:
             return build_effect_status("failed", f"{args.target} was deleted again")
 

@@ -195,7 +195,7 @@ class PatchObject(ContentEdit[PatchObjectArgs]):
             return build_effect_status("failed", f"{live_object} was changed back")
         if _compute_texts_digest(args, live_object.raw) != intent.marks["texts_after"]:
             return build_effect_status("failed", f"{live_object} has another text than was asked")
-        return check_written_fields(live_object, args.fields, intent)
+        return check_written_fields(live_object, args.fields, intent, context)
 
     @override
     def build_undo_request(self, args: PatchObjectArgs, before: ObservedState, digest: Digest) -> UndoRequest:
@@ -219,9 +219,11 @@ def _list_changed_workload_fields(args: PatchObjectArgs, observed: ObservedState
 
 
 def _changes_ready_object(args: PatchObjectArgs, before: KubeObject, after: Object) -> bool:
-    """Return whether the edit changes more than the metadata of an object that has a Ready condition."""
-    if not can_report_readiness(args.resource) or not before.get_condition("Ready"):
+    """Return whether the edit adds replicas, or changes more than the metadata of what has a Ready condition."""
+    if not can_report_readiness(args.resource):
         return False
+    if not before.get_condition("Ready"):
+        return get_desired_replicas(KubeObject(after)) > get_desired_replicas(before)
     return any(change.path[0] != "metadata" for change in diff_objects(before.raw, after).changes)
 
 

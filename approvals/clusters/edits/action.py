@@ -117,7 +117,7 @@ def _close_node_access(
 
 
 def check_written_fields(
-    live_object: KubeObject, fields: dict[str, JsonValue], intent: WriteIntent
+    live_object: KubeObject, fields: dict[str, JsonValue], intent: WriteIntent, context: ActionContext
 ) -> EffectStatus:
     """Report whether the object has the fields, and whether the work that they started is complete."""
     if unmet_paths := list_unmet_fields(live_object.raw, fields, allow_defaults=True):
@@ -125,5 +125,5 @@ def check_written_fields(
     if intent.marks["rolls_out"]:
         return check_rollout_after_write(live_object, intent)
     if intent.marks.get(READINESS_MARK):
-        return check_readiness(live_object)
+        return check_readiness(intent.target.kind, live_object, context)
     return build_effect_status("verified", f"{live_object} is as asked")

@@ -10,6 +10,7 @@ from pydantic import AfterValidator, Field, JsonValue, model_validator
 
 from interlock.approvals.contract.model import BINDING_ARG, ActionArgs, Namespace, Target
 from interlock.approvals.edit_settings import NAMESPACES
+from interlock.core.clusters.object_diff import diff_objects
 from interlock.core.strict_model import StrictModel
 
 MAX_EDIT_CHARACTERS = 30_000
@@ -70,10 +71,21 @@ def _require_reviewable_json(text: str) -> None:
         raise ValueError(
             "a redaction marker is never written; leave that field out, or use replace_text on the text beside it"
         )
-    if Redactor().clean_value(json.loads(text))[1]:
+    value = json.loads(text)
+    masked_value, counts = Redactor().clean_value(value)
+    if counts:
         raise ValueError(
-            "this holds a secret, personal data or invisible characters, which a card would mask; a person has to set it"
+            "this holds a secret, personal data or invisible characters, which a card would mask "
+            f"({', '.join(sorted(counts))}{_locate_masked_field(value, masked_value)}); a person has to set it"
         )
+
+
+def _locate_masked_field(value: JsonValue, masked_value: JsonValue) -> str:
+    """The path is that of the masked form, because a key or an entry's name may itself be masked."""
+    if not isinstance(value, dict) or not isinstance(masked_value, dict):
+        return ""
+    changes = diff_objects(value, masked_value).changes
+    return next((f" at {change.dotted_path}" for change in changes if change.after is not None), "")
 
 
 EditFields = Annotated[dict[str, JsonValue], AfterValidator(_require_reviewable_value)]

@@ -21,9 +21,10 @@ from interlock.approvals.clusters.field_checks import (
 from interlock.approvals.clusters.workloads import reject_paused_rollout
 from interlock.approvals.contract.context import ActionContext, ObservedState
 from interlock.approvals.gate.permits import RESTARTED_AT_ANNOTATION
+from interlock.core.assessment.checks.replicas import iter_surge
 from interlock.core.assessment.documents import get_image, list_all_containers
 from interlock.core.assessment.model import ChangeFinding
-from interlock.core.clusters.objects import KubeObject
+from interlock.core.clusters.objects import KubeObject, build_ref
 from interlock.core.clusters.pod_template import get_pod_spec, get_pod_template
 from interlock.core.errors import BadInput, NotFound
 
@@ -51,7 +52,7 @@ def list_check_harms(
     """Return a harm for each check that would refuse the edit, if its namespace is open."""
     if not context.edits.is_open(after.namespace):
         return ()
-    harms = []
+    harms = _list_surge_harms(resource, before, after)
     for name, check in _iter_checks(resource, before, after, context):
         try:
             check()
@@ -61,6 +62,23 @@ def list_check_harms(
                 ChangeFinding(rule="no-effect", level="review", subject=str(after), text=text, key=name)
             )
     return tuple(harms)
+
+
+def _list_surge_harms(resource: str, before: KubeObject, after: KubeObject) -> list[ChangeFinding]:
+    """Rate the pods of a new object, a Job or a ReplicaSet as `scale` would be rated, from at least one pod."""
+    if before.uid and resource in WORKLOADS:  # The assessment compares these with their running pods.
+        return []
+    text = f"Makes {after} run {_count_declared_pods(after):,} pods at once."
+    surges = iter_surge(build_ref(after), _count_declared_pods(before), _count_declared_pods(after))
+    return [
+        ChangeFinding(rule=surge.rule, level=surge.level, subject=str(after), text=text, key=surge.key)
+        for surge in surges
+    ]
+
+
+def _count_declared_pods(subject: KubeObject) -> int:
+    spec = subject.get_child("spec", "jobTemplate", "spec") or subject.get_child("spec")
+    return spec.get_int("replicas") or spec.get_int("parallelism") or spec.get_int("minReplicas") or 1
 
 
 def _iter_checks(

@@ -32,6 +32,7 @@ from interlock.approvals.gate.rules.effective_policy import EffectivePolicy
 from interlock.approvals.gate.store import ChangeRow
 from interlock.approvals.gate.targets import TASK_KIND, RecordEntry, list_operations
 from interlock.core.assessment.cluster import get_pod_labels
+from interlock.core.assessment.documents import list_pod_specs
 from interlock.core.assessment.routine import ASSESSED_GROUPS, can_expose_without_finding
 from interlock.core.clusters.objects import KubeObject
 from interlock.core.errors import Forbidden, NotFound, NotServed
@@ -164,6 +165,8 @@ def _is_open_and_harmless(preview: Preview, context: ActionContext) -> bool:
     """Without its neighbours, a change is not known to be harmless."""
     if preview.has_unread_neighbours or any(finding.is_harm for finding in preview.assessment.findings):
         return False
+    if any(map(_names_cluster_object, preview.versions)):
+        return False
     namespaces = list_confined_namespaces(preview)
     return bool(namespaces) and all(map(context.edits.is_open, namespaces))
 
@@ -192,6 +195,17 @@ def _may_gain_access(versions: ObjectVersions, *, has_gaps: bool) -> bool:
     if after.kind == "Pod":
         return before.labels != after.labels and (has_gaps or bool(before.raw))
     return has_gaps and get_pod_labels(before) != get_pod_labels(after)
+
+
+def _names_cluster_object(versions: ObjectVersions) -> bool:
+    """A priority class lets pods displace those of production, and a PersistentVolume may hold its data."""
+
+    def collect_names(subject: KubeObject) -> set[str]:
+        priority_classes = (spec.get_text("priorityClassName") for spec in list_pod_specs(subject).values())
+        return {subject.get_text("spec", "volumeName"), *priority_classes} - {""}
+
+    before, after = map(KubeObject, versions)
+    return not collect_names(after) <= collect_names(before)
 
 
 def _can_reach_further(subject: KubeObject) -> bool:

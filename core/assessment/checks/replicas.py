@@ -61,12 +61,12 @@ def check_replicas(change: ClusterChange) -> Iterator[Harm]:
                 sentence = f"Lets {name} run at most {format_count(new_limit, 'pod')}, down from {old_limit}."
                 yield Harm("capacity", ref, sentence, "ceiling", "review")
         for field in ("minReplicas", "minReplicaCount"):
-            yield from _iter_surge(ref, before.get_int("spec", field) or 1, after.get_int("spec", field) or 1)
+            yield from iter_surge(ref, before.get_int("spec", field) or 1, after.get_int("spec", field) or 1)
 
 
 def check_pod_counts(change: ClusterChange) -> Iterator[Harm]:
     for counts in list_pod_counts(change):
-        surges = _iter_surge(counts.workload, counts.old_count, counts.new_count)
+        surges = iter_surge(counts.workload, counts.old_count, counts.new_count)
         for harm in (*_iter_ended_pods(counts), *surges):
             yield replace(harm, is_measured=counts.is_measured)
 
@@ -83,7 +83,7 @@ def _iter_ended_pods(counts: PodCounts) -> Iterator[Harm]:
     yield Harm("capacity", ref, sentence, "ended", "review" if is_harmful else "note")
 
 
-def _iter_surge(ref: ObjectRef, old_count: int, new_count: int) -> Iterator[Harm]:
+def iter_surge(ref: ObjectRef, old_count: int, new_count: int) -> Iterator[Harm]:
     if old_count and new_count >= old_count * _SURGE_FACTOR and new_count - old_count >= _MIN_SURGE_COUNT:
         sentence = f"Makes {name_object(ref)} run at least {new_count:,} pods, up from {old_count}."
         yield Harm("capacity", ref, sentence, "surge", "review")

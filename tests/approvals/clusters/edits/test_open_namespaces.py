@@ -195,3 +195,11 @@ def test_a_job_is_rerun_without_a_setting_unless_it_has_access_to_its_node():
     shop.get_object("Job")["spec"]["template"]["spec"]["hostNetwork"] = True
     with pytest.raises(PolicyDenied, match="access to a node stays closed"):
         shop.preview_action("rerun-job", build_args(""))
+
+
+def test_the_refusal_of_a_masked_value_names_its_field_and_not_the_value():
+    with pytest.raises(BadInput, match=r"\(email at metadata.annotations.owner\)"):
+        open_shop().preview_patch("Deployment", {"metadata": {"annotations": {"owner": "ana@example.com"}}})
+    with pytest.raises(BadInput, match="email") as refusal:
+        open_shop().preview_patch("Deployment", {"subjects": [{"name": "ana@example.com"}]})
+    assert "ana@" not in refusal.value.message

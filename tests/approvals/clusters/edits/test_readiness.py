@@ -71,16 +71,32 @@ def test_a_new_object_is_watched_until_its_controller_reports():
 
 
 @pytest.mark.parametrize(
-    ("api_version", "status", "state"),
+    ("resource", "status", "state"),
     [
-        ("v1", {"phase": "Pending"}, "not yet"),
-        ("v1", build_status("False", phase="Running"), "not yet"),
-        ("v1", build_status(phase="Running"), "verified"),
-        ("v1", {"phase": "Succeeded"}, "verified"),
-        ("v1", {"phase": "Failed"}, "failed"),
-        ("batch/v1", {}, "verified"),
-        ("batch/v1", {"conditions": [{"type": "Failed", "status": "True"}]}, "failed"),
+        ("pods", {"phase": "Pending"}, "not yet"),
+        ("pods", build_status("False", phase="Running"), "not yet"),
+        ("pods", build_status(phase="Running"), "verified"),
+        ("pods", {"phase": "Succeeded"}, "verified"),
+        ("pods", {"phase": "Failed"}, "failed"),
+        ("jobs.batch", {"conditions": [{"type": "Failed", "status": "True"}]}, "failed"),
+        ("replicasets.apps", {}, "not yet"),
+        ("replicationcontrollers", {"readyReplicas": 1}, "verified"),
     ],
 )
-def test_a_pod_and_a_job_fail_if_they_end_badly(api_version, status, state):
-    assert check_readiness(KubeObject({"apiVersion": api_version, "status": status})).state == state
+def test_a_built_in_kind_is_verified_only_if_its_pods_work(resource, status, state):
+    assert check_readiness(resource, KubeObject({"status": status}), Shop().context).state == state
+
+
+def test_a_job_is_verified_once_a_pod_has_started_and_waits_longer_only_without_an_error():
+    shop = Shop()
+    job = KubeObject({**shop.get_object("Job"), "status": {}})
+
+    def read_state(**pod_status):
+        shop.get_object("Pod")["status"] = pod_status
+        status = check_readiness("jobs.batch", job, shop.context)
+        return status.state, status.busy
+
+    no_image = {"name": "app", "state": {"waiting": {"reason": "ErrImagePull", "message": "not found"}}}
+    assert read_state(phase="Pending") == ("not yet", True)
+    assert read_state(phase="Pending", containerStatuses=[no_image]) == ("not yet", False)
+    assert read_state(phase="Running") == ("verified", False)

@@ -9,6 +9,7 @@ from tests.support.gate.night import activate_signed_bundle
 
 PLACE = {"cluster": "prod", "namespace": "shop", "groups": ["sre"]}
 NEW_KEY = build_step("patch-object", kind="ConfigMap", name="settings", fields={"data": {"level": "debug"}})
+POD_SPEC = {"containers": [{"name": "app"}]}
 gate = pytest.fixture(open_end_gate)
 
 
@@ -34,12 +35,18 @@ def build_variable_edit(**variable):
     return build_step("patch-object", kind="Deployment", name="ranker", fields=fields)
 
 
+def build_creation(kind, **spec):
+    fields = {"spec": {"template": {"spec": POD_SPEC}, **spec}}
+    return build_step("create-object", kind=kind, name="new", fields=fields)
+
+
 def test_one_signature_makes_a_harmless_change_of_high_risk(gate):
     prepare_place(gate)
     change = gate.say("ana", gate.request_action(NEW_KEY))
     assert (change.state, change.card.risk) == ("APPROVED", "high")
     assert gate.executor.execute_change(change.id) == "SUCCEEDED"
     assert can_sign_alone(gate, build_variable_edit(value="debug"))
+    assert can_sign_alone(gate, build_creation("Job", parallelism=5))
 
 
 def test_a_closed_namespace_needs_the_usual_quorum_also_if_it_closes_after_the_signature(gate):
@@ -56,6 +63,10 @@ def test_a_closed_namespace_needs_the_usual_quorum_also_if_it_closes_after_the_s
         build_variable_edit(valueFrom={"secretKeyRef": {"name": "root", "key": "a"}}),
         build_variable_edit(value="http://api.office.svc"),
         build_step("scale", kind="Deployment", name="ranker", replicas=0),
+        build_creation("Deployment", replicas=500),
+        build_creation("Job", parallelism=500),
+        build_creation("Job", template={"spec": POD_SPEC | {"priorityClassName": "system-node-critical"}}),
+        build_creation("pvc", volumeName="ledger"),
         build_step("create-object", kind="ServiceAccount", name="runner"),
         build_step("create-object", kind="Role", name="reader", fields={"rules": []}),
         build_step("create-object", kind="endpoints", name="db", fields={"subsets": []}),

@@ -1,0 +1,39 @@
+"""What a manifest does to the lists and selectors of a live object."""
+
+import pytest
+
+from interlock.approvals.clusters.field_merge import merge_fields
+from interlock.approvals.sequences.manifest_merge import mark_whole_values
+
+
+def name_entries(*names, **fields):
+    return [{"name": name, **fields} for name in names]
+
+
+def apply_manifest(live, manifest):
+    return merge_fields(live, mark_whole_values(manifest, live))
+
+
+@pytest.mark.parametrize(
+    ("key", "live_value", "value"),
+    [
+        ("subjects", name_entries("ana", "ben"), name_entries("ana")),
+        ("subjects", name_entries("default"), [{"name": "default"}, {"name": "default", "namespace": "b"}]),
+        ("http", name_entries("stable", "canary"), name_entries("canary")),
+        ("ports", [{"port": 6379}], [{"port": 6380}]),
+        ("podSelector", {"matchLabels": {"app": "old"}}, {}),
+        ("selector", {"app": "web", "version": "blue"}, {"app": "web"}),
+        ("initContainers", name_entries("migrate"), name_entries("wait", "migrate", image="a")),
+        ("env", name_entries("A", "B", value="1"), name_entries("B", "A", value="1")),
+    ],
+)
+def test_the_object_gets_exactly_what_the_manifest_says(key, live_value, value):
+    assert apply_manifest({"spec": {key: live_value}}, {"spec": {key: value}}) == {"spec": {key: value}}
+
+
+def test_omitted_containers_variables_and_fields_stay():
+    app = {"name": "app", "image": "a", "env": name_entries("A", value="1"), "ports": [{"containerPort": 80}]}
+    manifest = {"name": "app", "env": name_entries("B", value="2"), "ports": [{"containerPort": 81}]}
+    merged = apply_manifest({"containers": [app, {"name": "proxy"}]}, {"containers": [manifest]})
+    expected_app = app | {"env": [*app["env"], *manifest["env"]], "ports": manifest["ports"]}
+    assert merged == {"containers": [expected_app, {"name": "proxy"}]}
