@@ -3,6 +3,7 @@
 The merge is computed here because the API server offers none for custom resources. Null removes a field.
 List entries are matched by name. `"$patch": "delete"` removes an entry, and `"$patch": "replace"` turns
 merging off for a mapping or, as an entry of its own, for a list. Lists without names are replaced.
+The entry `"$patch": "order"` also gives the named entries their order.
 """
 
 from __future__ import annotations
@@ -19,6 +20,7 @@ from interlock.core.errors import BadInput
 
 Document = dict[str, JsonValue]
 DIRECTIVE = "$patch"
+ORDER_DIRECTIVE: Document = {DIRECTIVE: "order"}
 CONTAINER_LISTS = ("containers", "initContainers")
 NAMED_LISTS = (*CONTAINER_LISTS, "env", "volumes")
 _ENTRY_KEYS: dict[str, tuple[str, ...]] = {
@@ -144,6 +146,8 @@ def _merge_value(name: str, current: JsonValue, value: JsonValue) -> JsonValue:
 
 
 def _merge_list(name: str, current: list[JsonValue], requested: list[JsonValue]) -> list[JsonValue]:
+    if ORDER_DIRECTIVE in requested:
+        return _merge_in_order(name, current, [entry for entry in requested if entry != ORDER_DIRECTIVE])
     entries = [entry for entry in requested if entry != {DIRECTIVE: "replace"}]
     if not entries or len(entries) < len(requested):
         return entries
@@ -164,6 +168,22 @@ def _merge_list(name: str, current: list[JsonValue], requested: list[JsonValue])
             hint=f'to set the whole list, add the entry {{"{DIRECTIVE}": "replace"}}',
         )
     return _merge_entries(name, key, current, requested_by_key)
+
+
+def _merge_in_order(name: str, current: list[JsonValue], requested: list[JsonValue]) -> list[JsonValue]:
+    """Move an entry only forward, in front of the first one that is to follow it. The others keep their order."""
+    merged = _merge_list(name, current, requested)
+    key = find_entry_key(name, [*merged, *requested])
+    if key is None:
+        return merged
+    next_index = len(merged)
+    for identity in reversed(index_entries(requested, key)):
+        identities = [str(entry[key]) for entry in merged if isinstance(entry, dict)]
+        if identity in identities:
+            index = identities.index(identity)
+            next_index = min(index, next_index)
+            merged.insert(next_index, merged.pop(index))
+    return merged
 
 
 def _merge_entries(

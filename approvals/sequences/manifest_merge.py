@@ -7,6 +7,7 @@ from pydantic import JsonValue
 from interlock.approvals.clusters.field_merge import (
     DIRECTIVE,
     NAMED_LISTS,
+    ORDER_DIRECTIVE,
     Document,
     find_entry_key,
     index_entries,
@@ -20,7 +21,7 @@ _REPLACE: Document = {DIRECTIVE: "replace"}
 def mark_whole_values(fields: Object, live: Object) -> Document:
     """Return the fields with a directive on each selector, and on each list that is not merged by name.
 
-    A list that is merged is replaced too if it names every live entry, and merging would give another order.
+    In a merged list, the manifest's entries get the manifest's order.
     """
     return {key: _mark_value(key, value, live.get(key)) for key, value in fields.items()}
 
@@ -42,13 +43,12 @@ def _mark_list(key: str, entries: list[JsonValue], live_entries: list[JsonValue]
     entry_key = find_entry_key(key, [*live_entries, *entries])
     if has_directive or entry_key is None:  # A list without names is replaced anyway.
         return entries
-    live_by_name = index_entries(live_entries, entry_key)
-    names = list(index_entries(entries, entry_key))
-    is_reordered = live_by_name.keys() <= set(names) and names[: len(live_by_name)] != list(live_by_name)
-    if key not in _MERGED_LISTS or is_reordered:
+    if key not in _MERGED_LISTS:
         return [_REPLACE, *entries]
-    return [
+    live_by_name = index_entries(live_entries, entry_key)
+    marked_entries: list[JsonValue] = [
         mark_whole_values(entry, live_by_name.get(str(entry[entry_key]), {}))
         for entry in entries
         if isinstance(entry, dict)
     ]
+    return [ORDER_DIRECTIVE, *marked_entries] if len(entries) > 1 else marked_entries

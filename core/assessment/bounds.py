@@ -109,13 +109,16 @@ def _list_autoscaled_objects(autoscaler: Object, running_count: int) -> list[Kub
 
 
 def _replace_field(document: JsonValue, path: FieldPath, value: JsonValue) -> JsonValue:
-    """Return a copy with another value in an existing field. `path` is written as in a diff."""
+    """Return a copy with another value in a field, unless its list entry is gone. `path` is written as in a diff."""
     if not path:
         return value
-    if isinstance(document, dict):
-        return {**document, path[0]: _replace_field(document[path[0]], path[1:], value)}
-    assert isinstance(document, list)
+    if isinstance(document, dict) and not path[0].startswith("["):
+        return {**document, path[0]: _replace_field(document.get(path[0], {}), path[1:], value)}
+    if not isinstance(document, list):
+        return document
     label = path[0][1:-1]
-    names = list(index_elements_by_name(document) or ())
-    index = names.index(label) if label in names else int(label)
+    labels = list(index_elements_by_name(document) or map(str, range(len(document))))
+    if label not in labels:
+        return document
+    index = labels.index(label)
     return [*document[:index], _replace_field(document[index], path[1:], value), *document[index + 1 :]]

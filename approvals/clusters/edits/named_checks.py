@@ -68,15 +68,16 @@ def _list_surge_harms(resource: str, before: KubeObject, after: KubeObject) -> l
     """Rate the pods of a new object, a Job or a ReplicaSet as `scale` would be rated, from at least one pod."""
     if before.uid and resource in WORKLOADS:  # The assessment compares these with their running pods.
         return []
-    text = f"Makes {after} run {_count_declared_pods(after):,} pods at once."
-    surges = iter_surge(build_ref(after), _count_declared_pods(before), _count_declared_pods(after))
+    text = f"Makes {after} run {count_declared_pods(after):,} pods at once."
+    surges = iter_surge(build_ref(after), count_declared_pods(before), count_declared_pods(after))
     return [
         ChangeFinding(rule=surge.rule, level=surge.level, subject=str(after), text=text, key=surge.key)
         for surge in surges
     ]
 
 
-def _count_declared_pods(subject: KubeObject) -> int:
+def count_declared_pods(subject: KubeObject) -> int:
+    """Return how many pods an object asks for at once. One that names no number counts as one."""
     spec = subject.get_child("spec", "jobTemplate", "spec") or subject.get_child("spec")
     return spec.get_int("replicas") or spec.get_int("parallelism") or spec.get_int("minReplicas") or 1
 

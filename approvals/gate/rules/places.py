@@ -18,6 +18,7 @@ from dataclasses import replace
 
 from interlock.approvals.clusters.actions.exec import list_template_edit_actions
 from interlock.approvals.clusters.command_reach import find_command, read_as_template_edit
+from interlock.approvals.clusters.edits.named_checks import count_declared_pods
 from interlock.approvals.clusters.pods import list_pods_with_same_controller
 from interlock.approvals.clusters.reach import collect_addressed_namespaces, concerns_node_access
 from interlock.approvals.contract.command_writes import AddDebugContainer, RunCommand
@@ -32,10 +33,11 @@ from interlock.approvals.gate.rules.effective_policy import EffectivePolicy
 from interlock.approvals.gate.store import ChangeRow
 from interlock.approvals.gate.targets import TASK_KIND, RecordEntry, list_operations
 from interlock.core.assessment.cluster import get_pod_labels
-from interlock.core.assessment.documents import list_pod_specs
+from interlock.core.assessment.documents import iter_mappings, list_pod_specs
 from interlock.core.assessment.routine import ASSESSED_GROUPS, can_expose_without_finding
 from interlock.core.clusters.objects import KubeObject
 from interlock.core.errors import Forbidden, NotFound, NotServed
+from interlock.core.policy.change_rules import BUILT_IN_POD_CAP
 
 _REACHING_KINDS = ("ingresses.networking.k8s.io", "endpoints", "serviceaccounts")
 """An Ingress can claim a host of production, Endpoints can lead there, and an account's name can carry rights there.
@@ -167,6 +169,10 @@ def _is_open_and_harmless(preview: Preview, context: ActionContext) -> bool:
         return False
     if any(map(_names_cluster_object, preview.versions)):
         return False
+    # The count of touched pods has only those that run now.
+    results = (KubeObject(after) for _, after in preview.net_versions)
+    if sum(map(count_declared_pods, filter(list_pod_specs, results))) > BUILT_IN_POD_CAP:
+        return False
     namespaces = list_confined_namespaces(preview)
     return bool(namespaces) and all(map(context.edits.is_open, namespaces))
 
@@ -201,8 +207,10 @@ def _names_cluster_object(versions: ObjectVersions) -> bool:
     """A priority class lets pods displace those of production, and a PersistentVolume may hold its data."""
 
     def collect_names(subject: KubeObject) -> set[str]:
-        priority_classes = (spec.get_text("priorityClassName") for spec in list_pod_specs(subject).values())
-        return {subject.get_text("spec", "volumeName"), *priority_classes} - {""}
+        mappings = (mapping for _, mapping in iter_mappings(subject))
+        return {
+            mapping.get_text(key) for mapping in mappings for key in ("priorityClassName", "volumeName")
+        } - {""}
 
     before, after = map(KubeObject, versions)
     return not collect_names(after) <= collect_names(before)

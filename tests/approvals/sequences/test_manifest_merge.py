@@ -1,5 +1,7 @@
 """What a manifest does to the lists and selectors of a live object."""
 
+from random import Random
+
 import pytest
 
 from interlock.approvals.clusters.field_merge import merge_fields
@@ -37,3 +39,18 @@ def test_omitted_containers_variables_and_fields_stay():
     merged = apply_manifest({"containers": [app, {"name": "proxy"}]}, {"containers": [manifest]})
     expected_app = app | {"env": [*app["env"], *manifest["env"]], "ports": manifest["ports"]}
     assert merged == {"containers": [expected_app, {"name": "proxy"}]}
+
+
+@pytest.mark.parametrize("seed", range(30))
+def test_any_order_of_entries_is_kept_and_loses_no_field(seed):
+    random = Random(seed)
+    live_names, names = (random.sample("ABCDEF", random.randint(1, 5)) for _ in range(2))
+    live = {"volumes": name_entries(*live_names, size=1)}
+    manifest = {"volumes": name_entries(*names, mode=2)}
+    merged = apply_manifest(live, manifest)
+    merged_names = [entry["name"] for entry in merged["volumes"]]
+    assert [name for name in merged_names if name in names] == names
+    omitted_names = [name for name in live_names if name not in names]
+    assert [name for name in merged_names if name not in names] == omitted_names
+    assert all(("size" in entry) == (entry["name"] in live_names) for entry in merged["volumes"])
+    assert merge_fields(merged, mark_whole_values(manifest, live)) == merged

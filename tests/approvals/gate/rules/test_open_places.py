@@ -4,7 +4,7 @@ import pytest
 
 from interlock.core.policy.change_rules import STARTING_SWITCHES
 from tests.approvals.tasks.gate import build_step
-from tests.support.gate.ends import open_end_gate
+from tests.support.gate.ends import build_steps, open_end_gate
 from tests.support.gate.night import activate_signed_bundle
 
 PLACE = {"cluster": "prod", "namespace": "shop", "groups": ["sre"]}
@@ -67,6 +67,8 @@ def test_a_closed_namespace_needs_the_usual_quorum_also_if_it_closes_after_the_s
         build_creation("Job", parallelism=500),
         build_creation("Job", template={"spec": POD_SPEC | {"priorityClassName": "system-node-critical"}}),
         build_creation("pvc", volumeName="ledger"),
+        build_creation("StatefulSet", volumeClaimTemplates=[{"spec": {"volumeName": "ledger"}}]),
+        build_steps(build_creation("Job", parallelism=30), build_creation("Deployment", replicas=30)),
         build_step("create-object", kind="ServiceAccount", name="runner"),
         build_step("create-object", kind="Role", name="reader", fields={"rules": []}),
         build_step("create-object", kind="endpoints", name="db", fields={"subsets": []}),
