@@ -10,6 +10,7 @@ from __future__ import annotations
 
 import json
 from collections.abc import Iterator, Mapping, Sequence
+from itertools import pairwise
 
 from pydantic import JsonValue
 
@@ -171,19 +172,26 @@ def _merge_list(name: str, current: list[JsonValue], requested: list[JsonValue])
 
 
 def _merge_in_order(name: str, current: list[JsonValue], requested: list[JsonValue]) -> list[JsonValue]:
-    """Move an entry only forward, in front of the first one that is to follow it. The others keep their order."""
+    """An existing entry only moves back, so it stays behind all that it may need. The others keep their order."""
     merged = _merge_list(name, current, requested)
     key = find_entry_key(name, [*merged, *requested])
     if key is None:
         return merged
-    next_index = len(merged)
-    for identity in reversed(index_entries(requested, key)):
-        identities = [str(entry[key]) for entry in merged if isinstance(entry, dict)]
-        if identity in identities:
-            index = identities.index(identity)
-            next_index = min(index, next_index)
-            merged.insert(next_index, merged.pop(index))
-    return merged
+    merged_by_key = index_entries(merged, key)
+    if len(merged_by_key) < len(merged):  # Of two variables with one name, the later must stay the later.
+        return merged
+    requested_order = [identity for identity in index_entries(requested, key) if identity in merged_by_key]
+    order = [identity for identity in index_entries(current, key) if identity in merged_by_key]
+    for earlier, later in pairwise([identity for identity in requested_order if identity in order]):
+        if order.index(later) < order.index(earlier):
+            order.remove(later)
+            order.insert(order.index(earlier) + 1, later)
+    next_index = len(order)
+    for identity in reversed(requested_order):
+        if identity not in order:
+            order.insert(next_index, identity)
+        next_index = order.index(identity)
+    return [merged_by_key[identity] for identity in order]
 
 
 def _merge_entries(

@@ -39,12 +39,12 @@ def _mark_value(key: str, value: JsonValue, live_value: JsonValue) -> JsonValue:
 
 
 def _mark_list(key: str, entries: list[JsonValue], live_entries: list[JsonValue]) -> list[JsonValue]:
-    has_directive = any(isinstance(entry, dict) and DIRECTIVE in entry for entry in entries)
     entry_key = find_entry_key(key, [*live_entries, *entries])
-    if has_directive or entry_key is None:  # A list without names is replaced anyway.
+    if entry_key is None:  # A list without names, or with a directive of its own, is replaced anyway.
         return entries
     if key not in _MERGED_LISTS:
-        return [_REPLACE, *entries]
+        has_directive = any(isinstance(entry, dict) and DIRECTIVE in entry for entry in entries)
+        return entries if has_directive else [_REPLACE, *entries]
     live_by_name = index_entries(live_entries, entry_key)
     marked_entries: list[JsonValue] = [
         mark_whole_values(entry, live_by_name.get(str(entry[entry_key]), {}))

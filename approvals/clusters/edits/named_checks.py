@@ -22,7 +22,7 @@ from interlock.approvals.clusters.workloads import reject_paused_rollout
 from interlock.approvals.contract.context import ActionContext, ObservedState
 from interlock.approvals.gate.permits import RESTARTED_AT_ANNOTATION
 from interlock.core.assessment.checks.replicas import iter_surge
-from interlock.core.assessment.documents import get_image, list_all_containers
+from interlock.core.assessment.documents import get_image, list_all_containers, list_pod_specs
 from interlock.core.assessment.model import ChangeFinding
 from interlock.core.clusters.objects import KubeObject, build_ref
 from interlock.core.clusters.pod_template import get_pod_spec, get_pod_template
@@ -69,7 +69,7 @@ def _list_surge_harms(resource: str, before: KubeObject, after: KubeObject) -> l
     if before.uid and resource in WORKLOADS:  # The assessment compares these with their running pods.
         return []
     text = f"Makes {after} run {count_declared_pods(after):,} pods at once."
-    surges = iter_surge(build_ref(after), count_declared_pods(before), count_declared_pods(after))
+    surges = iter_surge(build_ref(after), count_declared_pods(before) or 1, count_declared_pods(after))
     return [
         ChangeFinding(rule=surge.rule, level=surge.level, subject=str(after), text=text, key=surge.key)
         for surge in surges
@@ -77,9 +77,12 @@ def _list_surge_harms(resource: str, before: KubeObject, after: KubeObject) -> l
 
 
 def count_declared_pods(subject: KubeObject) -> int:
-    """Return how many pods an object asks for at once. One that names no number counts as one."""
+    """Return how many pods a workload, a Job or an autoscaler asks for at once."""
     spec = subject.get_child("spec", "jobTemplate", "spec") or subject.get_child("spec")
-    return spec.get_int("replicas") or spec.get_int("parallelism") or spec.get_int("minReplicas") or 1
+    for key in ("replicas", "parallelism", "minReplicas"):
+        if (count := spec.get_int(key)) is not None:
+            return count
+    return len(list_pod_specs(subject))
 
 
 def _iter_checks(

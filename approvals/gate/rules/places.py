@@ -33,7 +33,7 @@ from interlock.approvals.gate.rules.effective_policy import EffectivePolicy
 from interlock.approvals.gate.store import ChangeRow
 from interlock.approvals.gate.targets import TASK_KIND, RecordEntry, list_operations
 from interlock.core.assessment.cluster import get_pod_labels
-from interlock.core.assessment.documents import iter_mappings, list_pod_specs
+from interlock.core.assessment.documents import iter_mappings
 from interlock.core.assessment.routine import ASSESSED_GROUPS, can_expose_without_finding
 from interlock.core.clusters.objects import KubeObject
 from interlock.core.errors import Forbidden, NotFound, NotServed
@@ -171,7 +171,7 @@ def _is_open_and_harmless(preview: Preview, context: ActionContext) -> bool:
         return False
     # The count of touched pods has only those that run now.
     results = (KubeObject(after) for _, after in preview.net_versions)
-    if sum(map(count_declared_pods, filter(list_pod_specs, results))) > BUILT_IN_POD_CAP:
+    if sum(map(count_declared_pods, results)) > BUILT_IN_POD_CAP:
         return False
     namespaces = list_confined_namespaces(preview)
     return bool(namespaces) and all(map(context.edits.is_open, namespaces))

@@ -54,3 +54,18 @@ def test_any_order_of_entries_is_kept_and_loses_no_field(seed):
     assert [name for name in merged_names if name not in names] == omitted_names
     assert all(("size" in entry) == (entry["name"] in live_names) for entry in merged["volumes"])
     assert merge_fields(merged, mark_whole_values(manifest, live)) == merged
+
+
+def test_a_moved_entry_stays_behind_those_that_it_followed():
+    live = {"env": name_entries("A", "HOST", "URL")}
+    assert apply_manifest(live, {"env": name_entries("URL", "A")}) == {
+        "env": name_entries("HOST", "URL", "A")
+    }
+
+
+def test_the_order_holds_beside_a_removed_container():
+    live = {"containers": [{"name": "app", "env": name_entries("A")}, {"name": "old"}]}
+    app = {"name": "app", "env": name_entries("H", "A")}
+    assert apply_manifest(live, {"containers": [app, {"name": "old", "$patch": "delete"}]}) == {
+        "containers": [app]
+    }

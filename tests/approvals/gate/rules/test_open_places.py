@@ -69,6 +69,15 @@ def test_a_closed_namespace_needs_the_usual_quorum_also_if_it_closes_after_the_s
         build_creation("pvc", volumeName="ledger"),
         build_creation("StatefulSet", volumeClaimTemplates=[{"spec": {"volumeName": "ledger"}}]),
         build_steps(build_creation("Job", parallelism=30), build_creation("Deployment", replicas=30)),
+        build_steps(
+            build_creation("Deployment", replicas=30),
+            build_step(
+                "create-object",
+                kind="hpa",
+                name="new",
+                fields={"spec": {"minReplicas": 40, "maxReplicas": 40}},
+            ),
+        ),
         build_step("create-object", kind="ServiceAccount", name="runner"),
         build_step("create-object", kind="Role", name="reader", fields={"rules": []}),
         build_step("create-object", kind="endpoints", name="db", fields={"subsets": []}),
