@@ -231,7 +231,7 @@ def test_a_name_is_a_name_and_no_flag(name: str, world: World) -> None:
 
 
 @pytest.mark.parametrize(
-    "action", ["", "kubectl", "bash", "exec", "apply", "Scale", "scale ", "terraform-apply"]
+    "action", ["", "kubectl", "bash", "attach", "replace", "Scale", "scale ", "terraform-apply"]
 )
 def test_an_action_of_an_unknown_kind_is_no_action(action: str, world: World) -> None:
     with pytest.raises(UnknownName):

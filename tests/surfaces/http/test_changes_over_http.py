@@ -160,6 +160,7 @@ def test_a_change_is_the_documented_object_at_every_stage(
             "left_by",
             "undoes",
             "undone_by",
+            "output",
             "redone_by",
             *("returns", "returned_by", "keeps", "kept_by", "superseded_by", "reruns", "rerun_by"),
         }

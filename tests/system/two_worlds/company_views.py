@@ -39,7 +39,7 @@ ROUTE_CASES = {
         POST /api/v1/changes/{name}/settle  POST /api/v1/changes/{name}/review  POST /changes/{name}/decisions
         POST /changes/{name}/settle  POST /changes/{name}/review  POST /changes/{name}/revoke
         POST /changes/{id}/undo  POST /changes/{id}/again  POST /changes/{id}/withdraw  POST /changes/{id}/end
-        POST /changes/{id}/keep""",
+        POST /changes/{id}/keep  POST /changes/{id}/continue""",
     "conversation": """
         GET /conversations/{name}  GET /api/v1/conversations/{name}/events  GET /api/v1/evidence/{handle}
         GET /conversations/{name}/{number}/patch  GET /conversations/{name}/{number}/csv/{item}
