@@ -96,6 +96,7 @@ from interlock.approvals.record.changes import (
 from interlock.approvals.record.end_links import list_keepers
 from interlock.approvals.record.prediction import Prediction
 from interlock.approvals.record.undo_links import (
+    find_restored_undo,
     find_undone_change,
     is_undo_of,
     load_bound_undo_request,
@@ -474,7 +475,8 @@ class ChangeClient(ChangeViewer):
         row = self._change_store.read_row(change.id)
         if not change.outcome or not change.outcome.changed or row.intent is None:
             raise BadInput(f"{change_id} changed nothing that is known: there is nothing to undo")
-        undo_request = load_bound_undo_request(row, parse_write_intent(row.intent))
+        stored_undo = load_bound_undo_request(row, parse_write_intent(row.intent))
+        undo_request = find_restored_undo(self._change_store, row) or stored_undo
         if undo_request.action is None:
             raise BadInput(f"nothing undoes {change_id}: {undo_request.reason}")
         return self.request_change(

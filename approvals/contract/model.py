@@ -299,6 +299,9 @@ class UndoRequest:
     args: Mapping[str, JsonValue] = field(default_factory=dict)
     reason: str = ""
 
+    def to_json(self) -> dict[str, JsonValue]:
+        return {"action": self.action, "args": dict(self.args), "reason": self.reason}
+
 
 @dataclass(frozen=True)
 class WriteIntent:

@@ -18,7 +18,7 @@ from interlock.approvals.record.end_links import (
 from interlock.approvals.record.missed_returns import find_settling_change
 from interlock.approvals.record.relations import EarlierRequest
 from interlock.approvals.record.rerun_links import list_later_reruns, list_reruns
-from interlock.approvals.record.undo_links import is_undo_of, list_undo_chain
+from interlock.approvals.record.undo_links import find_restored_undo, is_undo_of, list_undo_chain
 from interlock.core.redaction import Redactor
 
 
@@ -37,6 +37,8 @@ def add_relations(
     )
     change = _add_earlier_change(change, row, change_store, redactor)
     change = _add_result_of_end(change, last_row, change_store)
+    if change.outcome and (restored_undo := find_restored_undo(change_store, row)):
+        change = replace(change, outcome=replace(change.outcome, inverse=restored_undo.to_json()))
     if change.outcome and change.outcome.can_be_undone and (may_be_undone or keepers):
         # A keep takes over the undo of the change that it keeps.
         undo_ids = list_undo_chain(change_store, last_row)

@@ -23,6 +23,8 @@ from interlock.core.errors import BadInput, NotFound, PolicyDenied
 from interlock.core.formats.json_view import JsonView, view_json
 from interlock.core.store.tables import change
 
+WIDER_UNDO_FIELD = "wider_inverse"
+"""The key in a stored outcome of the undo that still has the fields which later changes have set for good."""
 _INVALID_ROW_ERRORS = (BadInput, NotFound, PolicyDenied, ValueError)
 _MAX_SEARCHED_CHANGES = 200
 _SELECT_NEWEST_OUTCOMES = (
@@ -88,12 +90,37 @@ def _find_finished_undo(change_store: ChangeStore, row: ChangeRow) -> str:
 def is_undo_of(change_store: ChangeStore, request: ChangeRequest, change_id: str) -> bool:
     with suppress(*_INVALID_ROW_ERRORS):
         row = change_store.read_row(change_id)
-        undo = load_bound_undo_request(row, parse_write_intent(row.intent))
-        if undo.action == request.action and (row.outcome or {}).get("changed"):
-            parse_args = find_action(request.action).parse_args
-            undo_args = parse_args(omit_copied_args(request.action, undo.args))
-            return bool(undo_args == parse_args(omit_copied_args(request.action, request.args)))
+        undos = (load_bound_undo_request(row, parse_write_intent(row.intent)), parse_wider_undo(row))
+        has_changed = bool(view_json(row.outcome).get_bool("changed"))
+        return has_changed and any(undo and _has_same_args(undo, request) for undo in undos)
     return False
+
+
+def _has_same_args(undo: UndoRequest, request: ChangeRequest) -> bool:
+    if undo.action != request.action:
+        return False
+    parse_args = find_action(request.action).parse_args
+    undo_args = parse_args(omit_copied_args(request.action, undo.args))
+    return bool(undo_args == parse_args(omit_copied_args(request.action, request.args)))
+
+
+def parse_wider_undo(row: ChangeRow) -> UndoRequest | None:
+    undo = view_json(row.outcome).get_child(WIDER_UNDO_FIELD)
+    if not undo.get_text("action"):
+        return None
+    return UndoRequest(undo.get_text("action"), undo.get_child("args").raw, undo.get_text("reason"))
+
+
+def find_restored_undo(change_store: ChangeStore, row: ChangeRow) -> UndoRequest | None:
+    """Return the wider undo of a temporary change, if each change that set its fields for good was undone."""
+    wider_undo = parse_wider_undo(row)
+    if not (wider_undo and row.ending and row.ending.cancelled_by):
+        return None
+    with suppress(*_INVALID_ROW_ERRORS):
+        lasting_rows = map(change_store.read_row, row.ending.cancelled_by)
+        if all(len(list_undo_chain(change_store, lasting_row)) % 2 for lasting_row in lasting_rows):
+            return wider_undo
+    return None
 
 
 def omit_copied_args(action: str, args: Mapping[str, JsonValue]) -> dict[str, JsonValue]:

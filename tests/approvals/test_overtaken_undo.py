@@ -67,6 +67,26 @@ def test_a_lasting_change_that_was_undone_does_not_hinder_the_undo(gate):
     assert gate.count_replicas() == 2
 
 
+@pytest.mark.parametrize("is_skipped", [False, True])
+@pytest.mark.parametrize("is_step", [False, True])
+@pytest.mark.parametrize("is_redone", [False, True])
+def test_an_undo_has_a_field_again_once_the_change_that_set_it_for_good_is_undone(
+    gate, is_skipped, is_step, is_redone
+):
+    earlier_limits = read_limits(gate)
+    request = build_limits(min_replicas=3, max_replicas=70)
+    temporary = gate.make_until(build_steps(SCALE_UP, request) if is_step else request)
+    lasting = make_lasting(gate, build_limits(max_replicas=80))
+    gate.wait(hours=4 if is_skipped else 0, seconds=1)
+    undo_of_lasting = gate.run_change(gate.request_undo(lasting))
+    if is_redone:
+        gate.run_change(gate.request_undo(undo_of_lasting))
+    assert ("max_replicas" in str(gate.reload(temporary).outcome.inverse)) != is_redone
+    undo = gate.run_change(gate.request_undo(temporary))
+    assert read_limits(gate) == ((earlier_limits[0], 80) if is_redone else earlier_limits)
+    assert gate.reload(temporary).undone_by == undo.id
+
+
 def test_a_change_that_ran_just_before_does_not_hinder_the_undo(gate):
     make_lasting(gate, build_scale("ranker", 3))
     assert gate.run_change(gate.request_undo(gate.make_until(SCALE_UP))).state == "SUCCEEDED"

@@ -582,12 +582,6 @@ class ExecutionResult:
             CAUSE_FIELD: self.cause,
             **({"steps": [asdict(step) for step in self.steps]} if self.steps else {}),
             **({"jobs": [asdict(job) for job in self.jobs]} if self.jobs else {}),
-            "inverse": {
-                "action": undo_request.action,
-                "args": dict(undo_request.args),
-                "reason": undo_request.reason,
-            }
-            if undo_request
-            else None,
+            "inverse": undo_request.to_json() if undo_request else None,
             **({"pull_request": asdict(self.pull_request)} if self.pull_request else {}),
         }
