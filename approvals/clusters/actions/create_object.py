@@ -13,6 +13,7 @@ from interlock.approvals.clusters.edits.action import (
     check_written_fields,
     require_allowed_content,
 )
+from interlock.approvals.clusters.edits.addresses import reject_addresses
 from interlock.approvals.clusters.edits.arguments import CreateObjectArgs
 from interlock.approvals.clusters.edits.content import read_content
 from interlock.approvals.clusters.edits.field_rules import WORKLOADS
@@ -70,6 +71,8 @@ class CreateObject(ContentEdit[CreateObjectArgs]):
         # A Namespace or a ServiceAccount needs no more than its name.
         if args.version or not (args.fields or grant is OPEN_GRANT):
             raise BadInput(f"{self.name} needs the object's content", hint="give either fields or a version")
+        if grant is not OPEN_GRANT:
+            reject_addresses(args.fields, args.namespace)
         self._require_unused_name(args, context)
         resource_type = context.cluster.discovery.resolve_resource_type(args.resource)
         identity = _build_identity(args, resource_type.group_version, resource_type.kind)

@@ -16,6 +16,7 @@ from interlock.approvals.clusters.edits.action import (
     check_written_fields,
     require_allowed_content,
 )
+from interlock.approvals.clusters.edits.addresses import reject_addresses
 from interlock.approvals.clusters.edits.arguments import PatchObjectArgs
 from interlock.approvals.clusters.edits.content import apply_edit, read_content, require_visible_edit
 from interlock.approvals.clusters.edits.field_rules import WORKLOADS
@@ -55,6 +56,7 @@ from interlock.approvals.contract.model import (
     build_effect_status,
 )
 from interlock.approvals.contract.writes import Patch
+from interlock.approvals.edit_settings import OPEN_GRANT
 from interlock.core.clusters.object_diff import Diff, Object, diff_objects
 from interlock.core.clusters.objects import KubeObject
 from interlock.core.errors import BadInput
@@ -83,10 +85,13 @@ class PatchObject(ContentEdit[PatchObjectArgs]):
 
     @override
     def read_current_state(self, args: PatchObjectArgs, context: ActionContext) -> ObservedState:
-        require_granted_kind("patch", args, context)
+        grant = require_granted_kind("patch", args, context)
         live_object = self.fetch_target(args, context)
         reject_own_object(live_object)
-        require_visible_edit(args, live_object.raw)
+        is_open = grant is OPEN_GRANT
+        if not is_open:
+            reject_addresses(args.model_dump(mode="json"), args.namespace)
+        require_visible_edit(args, live_object.raw, shows_addresses=is_open)
         after = apply_edit(args, live_object.raw)
         diff = diff_objects(live_object.raw, after)
         self.require_effect(args, diff, context)

@@ -1,4 +1,7 @@
-"""The arguments of the object edits. None may hold a secret or a redaction marker, because requests are stored."""
+"""The arguments of the object edits. None may hold a secret or a redaction marker, because requests are stored.
+
+An e-mail address passes here, because only the preview knows whether the namespace is open.
+"""
 
 from __future__ import annotations
 
@@ -69,10 +72,11 @@ def _require_reviewable_json(text: str) -> None:
         )
     if has_placeholder(text):
         raise ValueError(
-            "a redaction marker is never written; leave that field out, or use replace_text on the text beside it"
+            "a redaction marker is never written; leave that field out, or use replace_text on the text beside it; "
+            "to write an e-mail address, a person runs `interlock request apply --file FILE`"
         )
     value = json.loads(text)
-    masked_value, counts = Redactor().clean_value(value)
+    masked_value, counts = Redactor(pii=["iban"]).clean_value(value)
     if counts:
         raise ValueError(
             "this holds a secret, personal data or invisible characters, which a card would mask "

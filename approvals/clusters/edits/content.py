@@ -11,12 +11,13 @@ from __future__ import annotations
 
 import json
 from collections import Counter
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from dataclasses import replace
 from difflib import SequenceMatcher
 from os.path import commonprefix
 
-from interlock.approvals.clusters.edits.arguments import MAX_EDIT_CHARACTERS, PatchObjectArgs
+from interlock.approvals.clusters.edits.addresses import changes_addresses
+from interlock.approvals.clusters.edits.arguments import MAX_EDIT_CHARACTERS, PatchObjectArgs, TextReplacement
 from interlock.approvals.clusters.edits.text import replace_texts
 from interlock.approvals.clusters.field_merge import Document, merge_fields
 from interlock.core.clusters.object_diff import Diff, FieldChange, Object, diff_objects
@@ -44,22 +45,27 @@ def read_content(document: Object) -> Document:
     return extract_content(JsonView(document))
 
 
-def redact_object(document: Object) -> Document:
+def redact_object(document: Object, *, shows_addresses: bool = False) -> Document:
     """Return the object's content with unnumbered markers in place of its secrets."""
     from interlock.core.redaction import Redactor
     from interlock.core.redaction.marker_numbers import remove_marker_numbers
 
-    redacted, _ = Redactor().clean_value(read_content(document))
+    redactor = Redactor(pii=["iban"]) if shows_addresses else Redactor()
+    redacted, _ = redactor.clean_value(read_content(document))
     content: Document = json.loads(remove_marker_numbers(json.dumps(redacted)))
     return content
 
 
-def require_visible_edit(args: PatchObjectArgs, document: Object) -> None:
+def require_visible_edit(args: PatchObjectArgs, document: Object, *, shows_addresses: bool = False) -> None:
     """Raise BadInput if the edit does not apply, or writes, removes or uncovers something that is masked."""
-    visible_before = redact_object(document)
+    if shows_addresses and args.replace_text:
+        # `old` matches only whole addresses. Otherwise a model could guess one piece by piece.
+        replace_texts(redact_object(document), [*map(_mask_replacement, args.replace_text)])
+    visible_before = redact_object(document, shows_addresses=shows_addresses)
     visible_after = apply_edit(args, visible_before)
     keeps_markers = _count_markers(visible_before) == _count_markers(visible_after)
-    if not keeps_markers or diff_objects(visible_after, redact_object(apply_edit(args, document))):
+    redacted_after = redact_object(apply_edit(args, document), shows_addresses=shows_addresses)
+    if not keeps_markers or diff_objects(visible_after, redacted_after):
         raise BadInput(
             "this edit changes a value that is masked or invisible, so nobody could review it",
             hint="use replace_text on the text beside it, or rollout-undo; a person has to change a secret",
@@ -69,14 +75,18 @@ def require_visible_edit(args: PatchObjectArgs, document: Object) -> None:
 def build_readable_diff(diff: Diff) -> Diff:
     """Reduce each changed text to its changed, redacted lines. Raises BadInput if the result is too long."""
     visible_changes: dict[tuple[str, ...], FieldChange] = {}
+    address_changes: dict[tuple[str, ...], FieldChange] = {}
     if objects := diff.changes[0].objects:
-        visible_changes = {
-            change.path: change for change in diff_objects(*map(redact_object, objects)).changes
-        }
+        visible_changes = _index_redacted_changes(objects, shows_addresses=False)
+        if changes_addresses(*map(read_content, objects)):
+            address_changes = _index_redacted_changes(objects, shows_addresses=True)
     changes: list[FieldChange] = []
     for change in diff.changes:
         visible_change = visible_changes.get(change.path)
         line_changes = list(_iter_line_changes(visible_change)) if visible_change else []
+        if change.path in address_changes and changes_addresses(change.before, change.after):
+            # The card masks these addresses for most viewers, and would not recognise one that is cut.
+            line_changes = list(_iter_line_changes(address_changes[change.path], trims_lines=False))
         first_change, *other_changes = line_changes or [change]
         changes += [replace(first_change, shapes=change.shapes), *other_changes]
     size = len(json.dumps([[change.before, change.after] for change in changes], ensure_ascii=False))
@@ -88,6 +98,18 @@ def build_readable_diff(diff: Diff) -> Diff:
     return Diff(tuple(changes))
 
 
+def _index_redacted_changes(
+    objects: Iterable[Object], *, shows_addresses: bool
+) -> dict[tuple[str, ...], FieldChange]:
+    before, after = (redact_object(document, shows_addresses=shows_addresses) for document in objects)
+    return {change.path: change for change in diff_objects(before, after).changes}
+
+
+def _mask_replacement(replacement: TextReplacement) -> TextReplacement:
+    texts = redact_object({"data": {"old": replacement.old, "new": replacement.new}})
+    return replacement.model_copy(update=JsonView(texts).get_string_map("data"))
+
+
 def _count_markers(content: Document) -> Counter[bytes]:
     from interlock.core.redaction.engine import compile_re2_pattern
     from interlock.core.redaction.markers import MARKER_PATTERN
@@ -96,11 +118,14 @@ def _count_markers(content: Document) -> Counter[bytes]:
     return Counter(match.group() for match in matches)
 
 
-def _iter_line_changes(change: FieldChange) -> Iterator[FieldChange]:
+def _iter_line_changes(change: FieldChange, *, trims_lines: bool = True) -> Iterator[FieldChange]:
+    def trim_texts(old_text: str, new_text: str) -> tuple[str, str]:
+        return _trim_equal_ends(old_text, new_text) if trims_lines else (old_text, new_text)
+
     if not isinstance(change.before, str) or not isinstance(change.after, str):
         return
     if "\n" not in change.before:
-        yield FieldChange(change.path, *_trim_equal_ends(change.before, change.after))
+        yield FieldChange(change.path, *trim_texts(change.before, change.after))
         return
     old_lines = change.before.splitlines(keepends=True)
     new_lines = change.after.splitlines(keepends=True)
@@ -110,7 +135,7 @@ def _iter_line_changes(change: FieldChange) -> Iterator[FieldChange]:
         if tag != "equal":
             old_text = "".join(old_lines[old_start:old_end])
             new_text = "".join(new_lines[new_start:new_end])
-            old_text, new_text = _trim_equal_ends(old_text, new_text)
+            old_text, new_text = trim_texts(old_text, new_text)
             yield FieldChange((*change.path, f"[line {old_start + 1}]"), old_text or None, new_text or None)
 
 

@@ -6,6 +6,7 @@ from contextlib import suppress
 
 from pydantic import JsonValue, ValidationError
 
+from interlock.approvals.clusters.edits.addresses import has_address
 from interlock.approvals.clusters.edits.arguments import CreateObjectArgs, EditArgs, PatchObjectArgs
 from interlock.approvals.clusters.edits.content import apply_edit, read_content, redact_object
 from interlock.approvals.clusters.edits.field_rules import WORKLOADS
@@ -45,7 +46,10 @@ def build_patch_undo(args: PatchObjectArgs, before: ObservedState) -> UndoReques
     with suppress(BadInput, ValidationError, PolicyDenied):
         reverse_args = _build_reverse_args(args, redact_object(old_content))
         restored_content = apply_edit(PatchObjectArgs.model_validate(reverse_args), new_content)
-        if all(change.after == {} for change in diff_objects(old_content, restored_content).changes):
+        is_restored = all(
+            change.after == {} for change in diff_objects(old_content, restored_content).changes
+        )
+        if is_restored and not has_address(reverse_args):  # Every reader of the change sees its undo.
             undo_request = UndoRequest("patch-object", reverse_args)
             reject_new_privileges(args.target, new_content, old_content, NO_EDITS)
             return undo_request

@@ -54,7 +54,7 @@ from interlock.approvals.gate.rules.temporary_values import replaces_temporary_v
 from interlock.approvals.gate.store import ChangeRow, ChangeStore
 from interlock.approvals.gate.targets import RecordEntry, list_requested_operations, read_recent_record
 from interlock.approvals.record.card import Card, build_approval_card
-from interlock.approvals.record.card_restriction import CardRestriction
+from interlock.approvals.record.card_restriction import CardRestriction, restrict_written_addresses
 from interlock.approvals.record.masked_diff import list_card_differences
 from interlock.approvals.record.record_lines import add_record_lines
 from interlock.approvals.registry import find_action
@@ -213,7 +213,10 @@ class ProposalBuilder:
             card = replace(
                 card, related=read_related_lines(preview.versions, connection.context, self._redactor)
             )
-        return ProposalDraft(proposal, card, self._build_restriction(request, preview, card), record)
+        restriction = self._build_restriction(request, preview, card) or restrict_written_addresses(
+            card, args, preview, connection.context.edits, self._redactor
+        )
+        return ProposalDraft(proposal, card, restriction, record)
 
     def _resolve_manifests(
         self,

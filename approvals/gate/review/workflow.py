@@ -70,7 +70,7 @@ from interlock.approvals.gate.rules.remaining_readers import (
 )
 from interlock.approvals.gate.states import Event, TransitionNotAllowed
 from interlock.approvals.gate.store import ChangeRow, ChangeStore, ChangeTransaction
-from interlock.approvals.record.card_restriction import RESTRICTION_FIELD
+from interlock.approvals.record.card_restriction import RESTRICTION_FIELD, require_visible_addresses
 from interlock.approvals.record.changes import Change
 from interlock.approvals.record.night_approvals import NightReview, ReviewVerdict
 from interlock.approvals.record.outcome import CAUSE_FIELD
@@ -253,6 +253,7 @@ class ApprovalWorkflow:
             if not _has_regained_quorum(approver, row, decisions, effective_policy):
                 require_first_vote(approver, decisions, effective_policy)
             require_change_reader(effective_policy, approver.principal.principal, row)
+            require_visible_addresses(row.card, approver.channel)
             self._require_verdict_allowed(approver, proposal, effective_policy, "approve")
         except InterlockError as error:
             return error
@@ -435,6 +436,8 @@ class ApprovalWorkflow:
         proposal = _require_proposal_open_for_voting(row, digest, self._change_store.read_halt_reason())
         alerts = self._require_verdict_allowed(approver, proposal, effective_policy, verdict)
         require_change_reader(effective_policy, approver.principal.principal, row)
+        if verdict == "approve":
+            require_visible_addresses(row.card, approver.channel)
         return alerts
 
     def _require_verdict_allowed(

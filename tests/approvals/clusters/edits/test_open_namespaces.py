@@ -198,8 +198,10 @@ def test_a_job_is_rerun_without_a_setting_unless_it_has_access_to_its_node():
 
 
 def test_the_refusal_of_a_masked_value_names_its_field_and_not_the_value():
-    with pytest.raises(BadInput, match=r"\(email at metadata.annotations.owner\)"):
-        open_shop().preview_patch("Deployment", {"metadata": {"annotations": {"owner": "ana@example.com"}}})
-    with pytest.raises(BadInput, match="email") as refusal:
-        open_shop().preview_patch("Deployment", {"subjects": [{"name": "ana@example.com"}]})
-    assert "ana@" not in refusal.value.message
+    with pytest.raises(BadInput, match=r"\(iban at metadata.annotations.owner\)"):
+        open_shop().preview_patch(
+            "Deployment", {"metadata": {"annotations": {"owner": "DE89370400440532013000"}}}
+        )
+    with pytest.raises(BadInput, match="iban") as refusal:
+        open_shop().preview_patch("Deployment", {"subjects": [{"name": "DE89370400440532013000"}]})
+    assert "DE89" not in refusal.value.message
