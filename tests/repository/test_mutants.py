@@ -10,6 +10,7 @@ from typing import Literal
 
 import pytest
 
+from evals.prove.mutation.changed_lines import find_changed_lines
 from evals.prove.mutation.failures import RecentFailures
 from evals.prove.mutation.journal import MutantJournal
 from evals.prove.mutation.mutants import mutants
@@ -117,6 +118,45 @@ def test_a_journal_skips_a_noticed_mutant_only_in_the_same_code_of_the_same_modu
 def test_a_removed_filter_is_reported_at_its_own_line():
     (mutant,) = mutants("names: list = [name for name in words if name]\npass")
     assert mutant.line == 1
+
+
+def test_since_a_commit_only_changed_lines_count_and_a_new_file_counts_whole(tmp_path):
+    old_file, same_file, new_file = (tmp_path / name for name in ("old.py", "same.py", "new.py"))
+    old_file.write_text("a\nb\nc\nd\ne\n")
+    same_file.write_text("a\n")
+    git = ["git", "-C", str(tmp_path), "-c", "user.name=test", "-c", "user.email=test@example.com"]
+    for arguments in (["init"], ["add", "."], ["commit", "-m", "Start"]):
+        subprocess.run([*git, *arguments], check=True, capture_output=True)
+    old_file.write_text("A\nb\nd\nx\ny\ne\n")
+    new_file.write_text("a\nb\n")
+    assert find_changed_lines(old_file, "HEAD") == {1, 4, 5}
+    assert find_changed_lines(same_file, "HEAD") == set()
+    assert find_changed_lines(new_file, "HEAD") == {1, 2}
+    with pytest.raises(SystemExit, match="--since needs a commit"):
+        find_changed_lines(old_file, "unknown")
+
+
+@pytest.mark.parametrize(
+    ("line", "expected_changes"),
+    [
+        (
+            2,
+            [
+                "if -> if not (a or b)",
+                "if -> if True",
+                "if -> if False",
+                "a or b -> a and b",
+                "a or b -> b",
+                "a or b -> a",
+            ],
+        ),
+        (3, ["call -> pass"]),
+    ],
+)
+def test_a_changed_line_selects_its_whole_condition_but_not_the_branch_around_it(line, expected_changes):
+    all_mutants = mutants("if (a\n    or b):\n    run()")
+    selected_mutants = [mutant for mutant in all_mutants if mutant.touches_lines(frozenset({line}))]
+    assert [mutant.change for mutant in selected_mutants] == expected_changes
 
 
 @pytest.mark.system

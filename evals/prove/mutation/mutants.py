@@ -59,11 +59,16 @@ class Mutant:
     code: str
     change: str
     source: str
+    last_line: int
 
     @property
     def key(self) -> str:
         """`function: code: change`."""
         return f"{self.where}: {self.code}: {self.change}"
+
+    def touches_lines(self, line_numbers: frozenset[int]) -> bool:
+        """Whether the mutated code, which may span several lines, stands on one of these."""
+        return not line_numbers.isdisjoint(range(self.line, self.last_line + 1))
 
 
 def mutants(source: str) -> Iterator[Mutant]:
@@ -76,7 +81,16 @@ def mutants(source: str) -> Iterator[Mutant]:
             _put(tree, path, node)
             located_node = node.target if isinstance(node, ast.comprehension) else node
             line = getattr(located_node, "lineno", 0)
-            yield Mutant(where, line, lines[line - 1].strip(), change, broken_source)
+            yield Mutant(where, line, lines[line - 1].strip(), change, broken_source, _find_last_line(node))
+
+
+def _find_last_line(node: ast.AST) -> int:
+    """Find where the mutated code ends. The body of a branch or a loop has its own mutants."""
+    match node:
+        case ast.If(test=last_node) | ast.For(iter=last_node) | ast.comprehension(ifs=[*_, last_node]):
+            return last_node.end_lineno or 0
+        case _:
+            return getattr(node, "end_lineno", 0)
 
 
 def _places(node: ast.AST, path: Path, where: str) -> Iterator[tuple[Path, ast.AST, str]]:

@@ -240,7 +240,9 @@ targets:
       - tests/approvals/gate/rules/test_target_record.py::test_a_requesters_own_denial_keeps_the_night_rule
       - -m "not system"
   - module: interlock.approvals.gate.rules.places
-    tests: [tests/approvals/gate/rules/test_places.py]
+    tests:
+      - tests/approvals/gate/rules/test_places.py
+      - tests/approvals/gate/rules/test_open_places.py
   - module: interlock.approvals.gate.rules.quorum_terms
     tests:
       - tests/approvals/gate/rules/test_places.py
@@ -257,6 +259,8 @@ targets:
   - module: interlock.approvals.tasks.requests.placeholders
     tests:
       - tests/approvals/tasks/test_placeholders.py
+  - module: interlock.approvals.edit_settings
+    tests: [tests/approvals/test_edit_settings.py]
 explained:
   "is_medium_risk: return False  # A key of a ConfigMap may be a variable, through envFrom.: return -> return None": the caller only tests whether it is true
   ": _MAX_ADJOINING_WINDOWS = 400: 400 -> 401": a bound on a search that otherwise need not end; any number near a year of days does

@@ -1,9 +1,9 @@
 """Mutation testing of the rules that let changes pass.
 
-    python -m evals run prove-mutation [--only MODULE] [--workers 2] [--results FILE] [--resume FILE]
+    python -m evals run prove-mutation [--only MODULE] [--since COMMIT] [--workers 2] [--results FILE] [--resume FILE]
 
 Every mutant of the modules in `plan.yaml` is run against their tests. At least 90 % have to be noticed, and every one that
-is not has to be explained there.
+is not has to be explained there. `--since` tries only the mutants on lines that changed since that commit.
 """
 
 from __future__ import annotations
@@ -31,6 +31,7 @@ from pydantic import BaseModel, ConfigDict
 from evals.bench.report import Figure, report
 from evals.commits import commit_of_checkout
 from evals.places import ROOT
+from evals.prove.mutation.changed_lines import find_changed_lines
 from evals.prove.mutation.failures import RecentFailures
 from evals.prove.mutation.journal import MutantJournal
 from evals.prove.mutation.mutants import Mutant, mutants
@@ -71,6 +72,14 @@ class MutationTarget(BaseModel):
         if spec is None or spec.origin is None:
             raise ValueError(f"there is no module {self.module}")
         return Path(spec.origin)
+
+    def iter_mutants(self, since: str | None) -> Iterator[Mutant]:
+        """Yield all mutants, or those on lines that changed since a commit."""
+        all_mutants = mutants(self.file.read_text(encoding="utf-8"))
+        if since is None:
+            yield from all_mutants
+        elif changed_lines := find_changed_lines(self.file, since):
+            yield from (mutant for mutant in all_mutants if mutant.touches_lines(changed_lines))
 
 
 class MutationPlan(BaseModel):
@@ -131,18 +140,22 @@ class MutationBench:
         return forked(seen.patience(tests), lambda: swapped(self.session, functions, bodies, tests))
 
 
-def run_target(target: MutationTarget, workers: int, journal_file: Path | None) -> MutationOutcome:
+def run_target(
+    target: MutationTarget, workers: int, journal_file: Path | None, since: str | None
+) -> MutationOutcome:
     """Run a module's mutants from a new process, because what its tests load would slow down every later fork."""
     journal = MutantJournal(journal_file, target.module)
     with ProcessPoolExecutor(max_workers=1, mp_context=multiprocessing.get_context("fork")) as pool:
-        return pool.submit(_run_pending_mutants, target, workers, journal).result()
+        return pool.submit(_run_pending_mutants, target, workers, journal, since).result()
 
 
-def _run_pending_mutants(target: MutationTarget, workers: int, journal: MutantJournal) -> MutationOutcome:
+def _run_pending_mutants(
+    target: MutationTarget, workers: int, journal: MutantJournal, since: str | None
+) -> MutationOutcome:
     whole = target.file.read_text(encoding="utf-8")
     # As the mutants are written: the same text but for the fault.
     source = ast.unparse(ast.parse(whole))
-    all_mutants = list(mutants(whole))
+    all_mutants = list(target.iter_mutants(since))
     pending_mutants = journal.list_pending(all_mutants)
     resumed_count = len(all_mutants) - len(pending_mutants)
     failed: list[str] = []
@@ -263,6 +276,7 @@ def main(arguments: Sequence[str] | None = None) -> int:
     """Prove it; 0 when enough is noticed and the rest explained."""
     parser = argparse.ArgumentParser(description="break rules one by one")
     parser.add_argument("--only", action="append", default=[], help="a module of the plan (repeatable)")
+    parser.add_argument("--since", metavar="COMMIT", help="only lines changed since then, such as HEAD~3")
     parser.add_argument("--workers", type=int, default=2)
     parser.add_argument("--results", type=Path, help="write the page of results here")
     parser.add_argument(
@@ -272,14 +286,18 @@ def main(arguments: Sequence[str] | None = None) -> int:
     plan = MutationPlan.model_validate(yaml.safe_load(PLAN.read_text(encoding="utf-8")))
     load_libraries()
     chosen = [target for target in plan.targets if target.module in said.only or not said.only]
-    outcomes = [run_target(target, said.workers, said.resume) for target in chosen]
+    chosen = [target for target in chosen if any(target.iter_mutants(said.since))]
+    if not chosen:
+        parser.error(f"no mutant to try: --only and --since select nothing from {PLAN.name}")
+    outcomes = [run_target(target, said.workers, said.resume, said.since) for target in chosen]
     survivors = [one for outcome in outcomes for one in outcome.survivors]
     text = page(outcomes, plan.explained)
     click.echo(text)
     if said.results:
         said.results.write_text(head(outcomes) + text, encoding="utf-8")
     known = {one.key for one in survivors}
-    for stale in sorted(set(plan.explained) - known) if not said.only else ():
+    is_whole_plan = not said.only and said.since is None
+    for stale in sorted(set(plan.explained) - known) if is_whole_plan else ():
         click.echo(f"explained, but noticed now: {stale}", err=True)
     unexplained = len([one for one in survivors if one.key not in plan.explained])
     total = sum(outcome.total for outcome in outcomes)
