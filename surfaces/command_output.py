@@ -12,8 +12,10 @@ if TYPE_CHECKING:
     from interlock.core.identity import Principal
 
 OUTPUT_HEADING = "What the command printed (redacted, and not checked by anybody)"
-HIDDEN_OUTPUT_NOTICE = "Only its requester and its signers see the output, if they may read the pod's logs."
-HAND_OVER_LABEL = "Go on with the output"
+HIDDEN_OUTPUT_NOTICE = (
+    "Until the output expires, only its requester and its signers see it, if they may read the pod's logs."
+)
+HAND_OVER_LABEL = "Share the output and go on"
 NO_MODEL_MESSAGE = "no language model is configured that could go on with the output"
 
 

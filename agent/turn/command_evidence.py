@@ -1,6 +1,6 @@
 """Turns the output of a command into evidence, when its requester hands it to the conversation.
 
-No model can call for it. Its locator restricts all that repeats it to the readers of the output.
+No model can call for it. Its locator restricts all that repeats it to the readers of the change and the pod's logs.
 """
 
 from __future__ import annotations

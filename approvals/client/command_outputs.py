@@ -2,7 +2,7 @@
 
 Threat: a command prints a secret that the redactor does not recognise, and everybody who reads changes sees it.
 Guarantee: only those who requested or approved the command see its output, and only while they may read the
-change and the pod's logs. Each reading is audited.
+change and the pod's logs. Each reading is audited. What a requester hands to a conversation is seen like a log.
 """
 
 from __future__ import annotations
@@ -39,11 +39,15 @@ class CommandOutputs:
     def can_read_output(self, principal: Principal, change: Change) -> bool:
         if not change.has_command_output:
             return False
-        effective_policy = self.get_policy()
-        resolve_id = effective_policy.resolve_canonical_id
+        resolve_id = self.get_policy().resolve_canonical_id
         signer_ids = {resolve_id(entry.principal) for entry in change.decisions if entry.verdict == "approve"}
         if resolve_id(principal.id) not in signer_ids and not self.is_author(principal, change):
             return False
+        return self.can_read_shared_output(principal, change)
+
+    def can_read_shared_output(self, principal: Principal, change: Change) -> bool:
+        """Return whether the principal may see the copy that a requester has handed to a conversation."""
+        effective_policy = self.get_policy()
         row = self.change_store.read_row(change.id)
         proposal = row.load_proposal()
         pod = proposal.target

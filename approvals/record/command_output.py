@@ -12,12 +12,11 @@ from pydantic import JsonValue, ValidationError
 
 from interlock.approvals.contract.command_writes import CapturedStream, CommandResult
 from interlock.core.redaction import Redactor
+from interlock.core.store.tables import COMMAND_OUTPUT_KEY
 from interlock.core.strict_model import StrictModel
 from interlock.core.text.untrusted import Untrusted
 from interlock.core.text.wording import format_count
 
-OUTPUT_FIELD = "output"
-"""Its key in the stored outcome."""
 MAX_STREAM_CHARACTERS = 16_000
 
 
@@ -71,7 +70,7 @@ def redact_command_result(result: CommandResult, redactor: Redactor) -> CommandO
 
 def parse_stored_output(outcome: Mapping[str, JsonValue] | None) -> CommandOutput | None:
     try:
-        return CommandOutput.model_validate((outcome or {}).get(OUTPUT_FIELD))
+        return CommandOutput.model_validate((outcome or {}).get(COMMAND_OUTPUT_KEY))
     except ValidationError:  # Anyone who can insert rows can store any content.
         return None
 

@@ -1,7 +1,7 @@
 """Deletes old data, and manages the legal holds that prevent deletion.
 
-Evidence, conversations, their events, incidents and spending records expire by age. The audit chain is never
-truncated. It contains no names and no text, and is kept whole.
+Evidence, conversations, their events, incidents, spending records and the output of commands expire by age.
+The audit chain is never truncated. It contains no names and no text, and is kept whole.
 """
 
 from __future__ import annotations
@@ -10,10 +10,24 @@ from collections.abc import Collection
 from dataclasses import dataclass
 from datetime import timedelta
 
-from sqlalchemy import ColumnElement, Connection, Table, delete, false, insert, or_, select, union, update
+from sqlalchemy import (
+    ColumnElement,
+    Connection,
+    Table,
+    Text,
+    cast,
+    delete,
+    false,
+    insert,
+    or_,
+    select,
+    union,
+    update,
+)
 
 from interlock.core.clock import Clock
 from interlock.core.errors import BadInput, PolicyDenied
+from interlock.core.formats.json_view import view_json
 from interlock.core.store import Store
 from interlock.core.store.erasure import (
     clear_outdated_note_fixes,
@@ -21,7 +35,9 @@ from interlock.core.store.erasure import (
     find_linked_principal_ids,
 )
 from interlock.core.store.tables import (
+    COMMAND_OUTPUT_KEY,
     attached_file,
+    change,
     evidence,
     feedback,
     follow_up,
@@ -130,6 +146,7 @@ class Retention:
                 return RemovalSummary(0, 0, 0)
             connection.execute(delete(spending).where(spending.c.day < cutoff[:10]))
             _delete_expired_incidents(connection, cutoff, held_subjects)
+            _delete_expired_command_outputs(connection, cutoff, held_subjects)
             connection.execute(delete(inbox).where(inbox.c.received_at < cutoff))
             connection.execute(delete(receipt).where(receipt.c.at < cutoff))
             connection.execute(delete(posted).where(posted.c.at < cutoff))
@@ -215,6 +232,19 @@ class Retention:
 
     def _read_legal_hold_subjects(self, connection: Connection) -> set[str]:
         return set(connection.execute(select(hold.c.subject).where(hold.c.released_at.is_(None))).scalars())
+
+
+def _delete_expired_command_outputs(
+    connection: Connection, cutoff: str, held_subjects: Collection[str]
+) -> None:
+    """An output can hold a secret that the redactor missed. The rest of the change's record stays."""
+    query = select(change.c.id, change.c.request, change.c.outcome).where(
+        change.c.requested_at < cutoff, cast(change.c.outcome, Text).contains(f'"{COMMAND_OUTPUT_KEY}":')
+    )
+    for row in connection.execute(query).all():
+        if set(view_json(row.request).get_string_list("requesters")).isdisjoint(held_subjects):
+            outcome = {key: value for key, value in row.outcome.items() if key != COMMAND_OUTPUT_KEY}
+            connection.execute(update(change).where(change.c.id == row.id).values(outcome=outcome))
 
 
 def _delete_expired_incidents(connection: Connection, cutoff: str, held_subjects: Collection[str]) -> None:

@@ -22,7 +22,7 @@ class StoreSettings(LazyModel):
     )
     retention_days: int = Field(
         default=90,
-        description="Conversations, evidence and incidents are deleted after this many days, at least 1. "
+        description="Conversations, evidence, incidents and the output of commands are deleted after this many days, at least 1. "
         "The audit log, records of changes and data on legal hold are kept.",
     )
     wait_seconds: float = Field(

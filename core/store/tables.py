@@ -152,6 +152,8 @@ noted = Table(
     Column("name", String(64), primary_key=True),
     Column("value", JSON, nullable=False),
 )
+COMMAND_OUTPUT_KEY = "output"
+"""The key in `change.outcome` of what a command printed."""
 change = Table(
     "change",
     metadata,

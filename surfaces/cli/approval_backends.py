@@ -162,6 +162,13 @@ class LocalApprovals:
         return Approver(person, datetime.fromtimestamp(claims.auth_time, UTC), claims.acr, "cli")
 
 
+def resolve_person(runtime: Runtime, token: str) -> ResolvedPrincipal:
+    """Return the person of an ID token, or without one the user of this terminal."""
+    if not token:
+        return resolve_current_user(runtime)
+    return runtime.people.resolve_principal(verify_id_token(runtime, token).to_principal("cli"))
+
+
 def verify_id_token(runtime: Runtime, token: str) -> Claims:
     """Return the claims of a login's ID token, and store its address, by which a second account is recognised."""
     from interlock.core.http.outbound import OutboundClient

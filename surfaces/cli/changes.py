@@ -33,6 +33,7 @@ if TYPE_CHECKING:
     from interlock.agent.runtime import Runtime
     from interlock.approvals.bootstrap import Approvals
     from interlock.approvals.client.change_client import ChangeClient
+    from interlock.core.identity import Principal
     from interlock.core.identity.people import ResolvedPrincipal
 
 EXIT_DONE, EXIT_FAILED, EXIT_REFUSED, EXIT_UNDECIDED = 0, 1, 3, 5
@@ -81,14 +82,14 @@ def resolve_current_user(runtime: Runtime) -> ResolvedPrincipal:
     return runtime.people.resolve_principal(runtime.principal)
 
 
-def load_change_document(runtime: Runtime, id: str) -> dict[str, JsonValue]:
-    """Return a change as the user of this terminal may see it, with its link, team notes and people's names."""
+def load_change_document(runtime: Runtime, id: str, reader: Principal | None = None) -> dict[str, JsonValue]:
+    """Return a change as the reader, or the user of this terminal, may see it, with its link, notes and names."""
     from interlock.agent.changes.advice.stored import load_advice
     from interlock.agent.team.notes.about_change import list_notes_about_change
     from interlock.core.identity.display_names import load_display_names
 
     change_client = require_change_client(runtime)
-    principal = resolve_current_user(runtime).principal
+    principal = reader or resolve_current_user(runtime).principal
     change = change_client.get(principal, id)
     document = build_change_document(change, change_client.build_approval_page_url(change))
     document |= build_output_field(change_client, principal, change)

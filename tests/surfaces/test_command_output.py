@@ -95,7 +95,7 @@ def test_changing_only_the_output_changes_nothing_that_another_reader_sees(tmp_p
     assert HIDDEN_OUTPUT_NOTICE in first["terminal"] and HIDDEN_OUTPUT_NOTICE in first["Show me the output"]
 
 
-def test_the_requester_hands_the_output_over_and_the_answer_keeps_its_readers(tmp_path):
+def test_the_requester_hands_the_output_over_and_the_answer_stays_in_its_thread(tmp_path):
     with run_in_thread(tmp_path, Program([STDOUT + b"walrus\n"]), Principal(ANA)) as (
         product,
         change,
@@ -104,12 +104,8 @@ def test_the_requester_hands_the_output_over_and_the_answer_keeps_its_readers(tm
         assert "walrus" in press_for_notice(product, "UANA", message, "Show me the output")
         assert "walrus" not in json.dumps(product.endpoint.requests)
         product.slack.press("UANA", message, HAND_OVER_LABEL)
-        assert wait_for_message(product, "it printed walrus")["channel"] != "COPS"
-        product.slack.say("UDEE", "COPS", "<@U0BOT> what did it print?", thread=message["thread_ts"])
-        wait_for_message(product, "I have no output")
-        assert "walrus" not in json.dumps(
-            [entry for entry in product.slack.messages if entry["channel"] == "COPS"]
-        )
+        answer = wait_for_message(product, "it printed walrus")
+        assert (answer["channel"], answer["thread_ts"]) == ("COPS", message["thread_ts"])
         assert HAND_OVER_LABEL in product.http.get(f"/changes/{change.id}").text
         conversation_path = re.search(r"/conversations/\w+", post_hand_over(product, change).text)[0]
         assert "it printed walrus" in product.http.get(conversation_path).text

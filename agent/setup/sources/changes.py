@@ -92,7 +92,7 @@ class ChangeSource(Source):
         if self.runtime.approvals is None:
             return False
         client = self.runtime.approvals.change_client
-        return client.command_outputs.can_read_output(reader, client.get_redacted_change(change_id))
+        return client.command_outputs.can_read_shared_output(reader, client.get_redacted_change(change_id))
 
     def _read_signed_changes(self, cluster: str, since: datetime) -> Iterable[SignedChange]:
         from interlock.agent.access.backends.executed_changes import iter_executed_changes

@@ -26,10 +26,11 @@ from interlock.approvals.contract.writes import CommandSender
 from interlock.approvals.gate.execution.journal import SqlStepJournal
 from interlock.approvals.gate.execution.preflight import ExecutionResult, ValidatedProposal
 from interlock.approvals.gate.execution.recorder import NO_EVIDENCE
-from interlock.approvals.record.command_output import OUTPUT_FIELD, CommandOutput, redact_command_result
+from interlock.approvals.record.command_output import CommandOutput, redact_command_result
 from interlock.core.clusters.pod_secrets import list_spellings
 from interlock.core.errors import InterlockError, StoreFailed
 from interlock.core.redaction import Redactor
+from interlock.core.store.tables import COMMAND_OUTPUT_KEY
 
 _START_TIMEOUT = timedelta(minutes=2)
 """How long a debug container may take to start. Its image may have to be pulled."""
@@ -42,7 +43,7 @@ class _ResultWithOutput(ExecutionResult):
 
     @override
     def to_outcome_json(self, evidence: str) -> dict[str, JsonValue]:
-        return {**super().to_outcome_json(evidence), OUTPUT_FIELD: self.output.model_dump(mode="json")}
+        return {**super().to_outcome_json(evidence), COMMAND_OUTPUT_KEY: self.output.model_dump(mode="json")}
 
 
 @dataclass(frozen=True)

@@ -104,7 +104,7 @@ def request(
     )
     from interlock.approvals.registry import find_action
     from interlock.surfaces.change_json import build_change_document
-    from interlock.surfaces.cli.approval_backends import verify_id_token
+    from interlock.surfaces.cli.approval_backends import resolve_person
     from interlock.surfaces.cli.changes import (
         add_default_cluster_argument,
         get_change_exit_code,
@@ -113,7 +113,6 @@ def request(
         print_change,
         print_new_advice,
         require_change_client,
-        resolve_current_user,
     )
     from interlock.surfaces.cli.decisions import read_token_file
     from interlock.surfaces.command_output import build_output_field
@@ -135,10 +134,7 @@ def request(
     with source.open_runtime() as runtime:
         change_client = require_change_client(runtime)
         args = add_default_cluster_argument(runtime, args)
-        person = resolve_current_user(runtime)
-        if token:
-            claims = verify_id_token(runtime, token)
-            person = runtime.people.resolve_principal(claims.to_principal("cli"))
+        person = resolve_person(runtime, token)
         requester = person.principal
         if runbook:
             reason = (

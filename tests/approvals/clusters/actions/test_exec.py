@@ -10,10 +10,11 @@ from sqlalchemy import update
 from evals.safety.surfaces import until
 from interlock.approvals.gate.rules.night_gate import judge_night_effect
 from interlock.approvals.registry import find_action
-from interlock.core.clock import SystemClock, format_stored_time
+from interlock.core.clock import FixedClock, SystemClock, format_stored_time
 from interlock.core.errors import BadInput
 from interlock.core.identity import Principal
 from interlock.core.store import tables
+from interlock.core.store.retention import Retention
 from interlock.surfaces.cli.commands.request import request
 from tests.fakes.changing import ANA, BO, CY, DEE
 from tests.fakes.http_service import Reply
@@ -101,9 +102,27 @@ def test_the_output_is_for_the_requester_and_the_signers_who_may_read_logs(recor
         change = gate.run_command("id")
         outputs = gate.approvals.change_client.command_outputs
         assert [person for person in (ANA, BO, CY, DEE) if gate.read_output(change, person)] == [ANA, BO]
+        assert outputs.can_read_shared_output(Principal(DEE), change)
+        assert not outputs.can_read_shared_output(Principal(CY), change)
         assert [person for person in (ANA, BO, DEE) if outputs.can_hand_over(Principal(person), change)] == [
             ANA
         ]
+
+
+@pytest.mark.parametrize(
+    ("age_in_days", "held_person", "is_kept"), [(89, "", True), (91, BO, False), (91, ANA, True)]
+)
+def test_the_output_expires_unless_its_requester_is_on_hold(gate, age_in_days, held_person, is_kept):
+    gate.cluster.program = print_bytes(b"walrus\n")
+    change = gate.run_command("id")
+    change_store = gate.approvals.change_store
+    later_clock = FixedClock(change_store.clock.now() + timedelta(days=age_in_days))
+    retention = Retention(change_store.store, later_clock)
+    if held_person:
+        retention.place_legal_hold(held_person, "an inquiry", CY)
+    retention.delete_expired_rows(90)
+    assert ("walrus" in repr(change_store.read_row(change.id))) == is_kept
+    assert gate.approvals.change_client.get_redacted_change(change.id) == change
 
 
 def test_a_cluster_that_impersonates_its_readers_decides_who_may_read_logs(recording, tmp_path):
