@@ -38,6 +38,7 @@ from interlock.core.assessment.routine import ASSESSED_GROUPS, can_expose_withou
 from interlock.core.clusters.objects import KubeObject
 from interlock.core.errors import Forbidden, NotFound, NotServed
 from interlock.core.policy.change_rules import BUILT_IN_POD_CAP
+from interlock.core.policy.changes import over_cap
 
 _REACHING_KINDS = ("ingresses.networking.k8s.io", "endpoints", "serviceaccounts")
 """An Ingress can claim a host of production, Endpoints can lead there, and an account's name can carry rights there.
@@ -160,6 +161,9 @@ def _allows_template_edit_alone(
         pods=pod_count,
         is_open_and_harmless=True,
     )
+    attributes = effective_policy.build_attributes_from_proposal(edit)
+    if over_cap(effective_policy.changes, attributes, (), proposal.made_at):
+        return False
     return bool(get_proposal_approval_requirements(edit, effective_policy).alone_groups)
 
 
