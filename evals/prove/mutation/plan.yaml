@@ -1,9 +1,11 @@
 # What is broken, which tests have to notice, and why a mutant that none notices is no gap.
 # `explained` is by `function: code: change`, as the run prints it; an entry that no longer survives is reported.
 # An option of pytest applies to all tests of its module, so it stands on a line of its own.
+# `*lean` leaves out the fixtures of the tests' folder, which each mutant outside a function would import anew.
 targets:
   - module: interlock.core.policy.changes
     tests: &changes
+      - tests/core/policy/test_changes_open_namespaces.py
       - tests/core/policy/test_changes_quorum.py
       - tests/core/policy/test_changes_freezes.py
       - tests/core/policy/test_changes_caps_and_owners.py
@@ -171,6 +173,7 @@ targets:
       - tests/approvals/gate/execution/test_journal.py
   - module: interlock.approvals.gate.execution.sender
     tests:
+      - tests/approvals/contract/test_command_writes.py
       - tests/approvals/gate/execution/test_sender.py
       - tests/approvals/gate/execution/test_signed_writes.py
   - module: interlock.approvals.gate.review.proposal_builder
@@ -241,8 +244,9 @@ targets:
       - -m "not system"
   - module: interlock.approvals.gate.rules.places
     tests:
+      - tests/approvals/gate/rules/test_harmless_places.py
       - tests/approvals/gate/rules/test_places.py
-      - tests/approvals/gate/rules/test_open_places.py
+      - &lean --noconftest -p tests.conftest
   - module: interlock.approvals.gate.rules.quorum_terms
     tests:
       - tests/approvals/gate/rules/test_places.py
@@ -260,7 +264,50 @@ targets:
     tests:
       - tests/approvals/tasks/test_placeholders.py
   - module: interlock.approvals.edit_settings
-    tests: [tests/approvals/test_edit_settings.py]
+    tests:
+      - tests/approvals/test_edit_settings.py
+      - *lean
+  - module: interlock.approvals.gate.permits
+    tests:
+      - tests/approvals/gate/test_open_permits.py
+      - *lean
+  - module: interlock.approvals.gate.command_permits
+    tests:
+      - tests/approvals/gate/test_open_permits.py
+      - *lean
+  - module: interlock.approvals.gate.preview_cache
+    tests:
+      - tests/approvals/gate/test_preview_cache.py
+      - *lean
+  - module: interlock.approvals.gate.targets
+    tests:
+      - tests/approvals/gate/execution/test_command_run.py
+      - *lean
+  - module: interlock.approvals.gate.execution.command_run
+    tests:
+      - tests/approvals/gate/execution/test_command_run.py
+      - *lean
+  - module: interlock.approvals.gate.execution.command_stream
+    tests:
+      - tests/approvals/gate/execution/test_command_frames.py
+      - *lean
+  - module: interlock.approvals.client.command_outputs
+    tests:
+      - tests/approvals/client/test_command_outputs.py
+      - *lean
+  - module: interlock.approvals.contract.command_writes
+    tests:
+      - tests/approvals/contract/test_command_writes.py
+      - tests/approvals/gate/execution/test_command_frames.py
+      - *lean
+  - module: interlock.approvals.contract.writes
+    tests:
+      - tests/approvals/contract/test_command_writes.py
+      - *lean
+  - module: interlock.approvals.record.command_output
+    tests:
+      - tests/approvals/record/test_output_text.py
+      - *lean
 explained:
   "is_medium_risk: return False  # A key of a ConfigMap may be a variable, through envFrom.: return -> return None": the caller only tests whether it is true
   ": _MAX_ADJOINING_WINDOWS = 400: 400 -> 401": a bound on a search that otherwise need not end; any number near a year of days does
