@@ -11,12 +11,18 @@ such as `$PASSWORD` stay visible.
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterator, Sequence
 from functools import cache
 from typing import NamedTuple
 
 from interlock.core.redaction import guards
 from interlock.core.redaction.secret_values import should_redact_value
+
+# The closing quote is missing where the whole word starts with a quote, as in `"$USER":"$PASSWORD"`.
+_QUOTED_VARIABLE_PATTERN = re.compile(
+    r'\\*"\$(?:[A-Z][A-Z0-9_]*|[a-z][a-z_]*|\{[A-Za-z_]\w*\}|\(cat [\w./-]+\))(?:\\*")?'
+)
 
 
 class CredentialOptions(NamedTuple):
@@ -205,5 +211,11 @@ def _iter_credential_span(
         if separator_index < 0:
             return
         start = separator_index + 1
-    if start < len(argument) and not guards.is_placeholder(argument[start:]):
+    value = argument[start:]
+    if value and not guards.is_placeholder(value) and not _is_quoted_variable(value):
         yield CredentialSpan(index, start, len(argument))
+
+
+def _is_quoted_variable(value: str) -> bool:
+    """A shell expands `-p"$NAME"`. Between single quotes, or beside other text, it may be the password itself."""
+    return bool(_QUOTED_VARIABLE_PATTERN.fullmatch(value))

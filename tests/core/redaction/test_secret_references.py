@@ -156,3 +156,21 @@ def test_the_shared_login_of_a_git_server_stays_visible(url):
 )
 def test_an_email_address_near_ssh_is_hidden(template):
     assert "jane" not in Redactor().clean_text(template.format("jane@example.com"))
+
+
+@pytest.mark.parametrize("option", ["mysql -p", "mysql --password=", "curl -u admin:"])
+@pytest.mark.parametrize(
+    ("value", "is_visible"),
+    [
+        ('"$DB_PASSWORD"', True),
+        ('"${DB_PASSWORD}"', True),
+        ('"$(cat /run/login)"', True),
+        ("'$DB_PASSWORD'", False),
+        ('"$ecretXy12"', False),
+        ('"$DB_PASSWORD"hunter22', False),
+        ('"${DB_PASSWORD:-hunter2x}"', False),
+    ],
+)
+def test_only_a_whole_variable_in_double_quotes_stays_visible_in_a_command(option, value, is_visible):
+    command = ["sh", "-c", f"{option}{value} shop"]
+    assert (Redactor().clean_value(command)[0] == command) == is_visible
