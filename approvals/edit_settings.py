@@ -102,7 +102,7 @@ class EditSettings(StrictModel):
     open: list[OpenPlace] = Field(
         default_factory=list,
         description="The namespaces in which any change can be requested, as `CLUSTER/NAMESPACE`. `CLUSTER/*` "
-        "opens all that are not protected, and allows creating and deleting namespaces.",
+        "opens all that are not protected, and allows creating, labelling and deleting namespaces.",
     )
     api_groups: list[ApiGroup] = Field(
         default_factory=list,
@@ -218,7 +218,7 @@ class EditSettings(StrictModel):
     def opens_write(self, verb: str, kind: str, *, namespace: str, name: str) -> bool:
         """Return whether `open` covers a write. `namespace` is empty for a cluster-wide object."""
         if kind == NAMESPACES:
-            return self.is_cluster_open and verb in ("create", "delete") and self.is_open(name)
+            return self.is_cluster_open and self.is_open(name)
         return self.is_open(namespace) and not is_closed_kind(kind)
 
     def can_rerun_jobs(self, namespace: str) -> bool:

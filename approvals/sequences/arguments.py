@@ -59,6 +59,11 @@ class ApplyArgs(SequenceArgs):
         max_length=MAX_OBJECTS,
         description="set by the preview: what is already as asked",
     )
+    converted: list[str] = Field(
+        default_factory=list,
+        max_length=MAX_OBJECTS,
+        description="set by the preview: what is written in another API version",
+    )
 
 
 @dataclass(frozen=True)

@@ -24,6 +24,7 @@ from interlock.approvals.sequences.arguments import (
     parse_steps,
 )
 from interlock.approvals.sequences.manifest_merge import mark_whole_values
+from interlock.approvals.sequences.manifest_versions import convert_fields
 from interlock.approvals.sequences.manifests import ObjectName, extract_fields
 from interlock.core.clusters.discovery import ResourceType
 from interlock.core.clusters.objects import KubeObject
@@ -39,13 +40,18 @@ def plan_object_steps(args: ApplyArgs, context: ActionContext) -> ApplyArgs:
     """Return the arguments with a step for each object, in the order in which they are written."""
     requests = []
     unchanged_names = []
+    conversions = []
     for document in sorted((entry for entry in args.objects if isinstance(entry, dict)), key=_rank_object):
         name = ObjectName.from_object(document)
         with name_in_errors(str(name)):
-            resource = _resolve_resource_type(document, context).full_name
+            resource_type = _resolve_resource_type(document, context)
+            resource = resource_type.full_name
             live_object = _find_object(resource, name, context)
         fields = extract_fields(document)
-        # No edit changes a Namespace, so its action could not say that there is nothing to do.
+        if (api_version := str(document["apiVersion"])) != resource_type.group_version:
+            fields = convert_fields(fields, api_version, live_object.raw if live_object else {})
+            conversions.append(f"{name} from {api_version} to {resource_type.group_version}")
+        # Unless the cluster is open, its action would refuse a Namespace before it saw that nothing changes.
         if live_object and name.is_namespace and not list_unmet_fields(live_object.raw, fields):
             unchanged_names.append(name)
             continue
@@ -57,7 +63,7 @@ def plan_object_steps(args: ApplyArgs, context: ActionContext) -> ApplyArgs:
         requests.append(
             StepRequest(action="patch-object" if live_object else "create-object", args=step_args)
         )
-    return _build_args(args.cluster, requests, unchanged_names)
+    return _build_args(args.cluster, requests, unchanged_names, conversions)
 
 
 def omit_unchanged_objects(
@@ -77,16 +83,19 @@ def omit_unchanged_objects(
             )
         else:
             requests.append(request)
-    return _build_args(args.cluster, requests, unchanged_names)
+    return _build_args(args.cluster, requests, unchanged_names, args.converted)
 
 
-def _build_args(cluster: str, requests: list[StepRequest], unchanged_names: list[ObjectName]) -> ApplyArgs:
+def _build_args(
+    cluster: str, requests: list[StepRequest], unchanged_names: list[ObjectName], conversions: list[str]
+) -> ApplyArgs:
     if not requests:
         subject = f"all {format_count(len(unchanged_names), 'object')} are"
         if len(unchanged_names) == 1:
             subject = f"{unchanged_names[0]} is"
         raise NothingToDo(f"{subject} already as asked")
-    return ApplyArgs(cluster=cluster, steps=requests, unchanged=unchanged_names)
+    args = ApplyArgs(cluster=cluster, steps=requests, unchanged=unchanged_names)
+    return args.model_copy(update={"converted": conversions}) if conversions else args
 
 
 def _rank_object(document: Document) -> int:
@@ -114,7 +123,8 @@ def _resolve_resource_type(document: Document, context: ActionContext) -> Resour
             f"the cluster serves no kind {name.kind} in {api_version}",
             hint="check apiVersion and kind against `kubectl api-resources`",
         )
-    if resource_type.group_version != api_version:
+    is_served = str(api_version).rpartition("/")[2] in resource_type.served_versions
+    if resource_type.group_version != api_version and not (is_served and context.edits.is_open(name.place)):
         raise BadInput(
             f"Interlock writes this kind as {resource_type.group_version}, not as {api_version}",
             hint=f"write the object for apiVersion {resource_type.group_version}",

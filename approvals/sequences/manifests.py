@@ -7,6 +7,7 @@ No error quotes a value of the text.
 from __future__ import annotations
 
 import json
+import secrets
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass
@@ -25,6 +26,10 @@ MAX_OBJECTS_BYTES = 300_000
 MAX_MANIFEST_BYTES = 3_000_000
 """The size of the text, with its comments, statuses and managed fields."""
 _LAST_APPLIED_ANNOTATION = "kubectl.kubernetes.io/last-applied-configuration"
+# As in SimpleNameGenerator of k8s.io/apiserver.
+_SUFFIX_ALPHABET = "bcdfghjklmnpqrstvwxz2456789"
+_SUFFIX_LENGTH = 5
+_MAX_PREFIX_LENGTH = 58
 _SPLIT_HINT = "split the manifest into several requests"
 
 
@@ -121,13 +126,23 @@ def _iter_list_items(documents: Iterable[JsonValue]) -> Iterator[JsonValue]:
             yield document
 
 
+def _add_generated_name(document: Document) -> Document:
+    """Name the object as the server would, so that the name is signed. The request stores it."""
+    metadata = JsonView(document).get_child("metadata")
+    prefix = metadata.get_text("generateName")
+    if metadata.get_value("name") or not prefix:
+        return document
+    suffix = "".join(secrets.choice(_SUFFIX_ALPHABET) for _ in range(_SUFFIX_LENGTH))
+    return document | {"metadata": {**metadata.raw, "name": prefix[:_MAX_PREFIX_LENGTH] + suffix}}
+
+
 def _extract_content(document: JsonValue, number: int, default_namespace: str) -> Document:
-    view = JsonView(document if isinstance(document, dict) else {})
+    view = JsonView(_add_generated_name(document) if isinstance(document, dict) else {})
     for path in (("apiVersion",), ("kind",), ("metadata", "name")):
         if not isinstance(view.get_value(*path), str) or not view.get_value(*path):
             raise BadInput(
                 f"object {number} of the manifest has no {'.'.join(path)} as text",
-                hint="each object needs apiVersion, kind and metadata.name",
+                hint="each object needs apiVersion, kind, and metadata.name or metadata.generateName",
             )
     content = normalize_object(view.raw)
     metadata = content["metadata"]

@@ -13,7 +13,7 @@ import re
 import threading
 import time
 from collections.abc import Callable, Iterable
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 
 from interlock.core.clusters.transport import JSON_MEDIA_TYPE, Transport
 from interlock.core.errors import Forbidden, InterlockError, NotServed, UnknownName, Unreachable
@@ -60,6 +60,8 @@ class ResourceType:
     namespaced: bool
     short_names: tuple[str, ...] = ()
     verbs: tuple[str, ...] = ()
+    served_versions: tuple[str, ...] = field(default=(), compare=False)
+    """Every version in which the server has it, if discovery found the type."""
 
     @property
     def full_name(self) -> str:
@@ -315,11 +317,16 @@ def _find_resource_type_by_name(resource_types: Iterable[ResourceType], name: st
 def _select_best_type_versions(resource_types: Iterable[ResourceType]) -> list[ResourceType]:
     """Return each resource type once, in the version that `RICHER_VERSIONS` prefers, or else the first."""
     best_by_plural: dict[str, ResourceType] = {}
+    versions_by_plural: dict[str, list[str]] = {}
     for resource_type in resource_types:
+        versions_by_plural.setdefault(resource_type.plural, []).append(resource_type.version)
         current_best = best_by_plural.setdefault(resource_type.plural, resource_type)
         if _rank_type_version(resource_type) < _rank_type_version(current_best):
             best_by_plural[resource_type.plural] = resource_type
-    return list(best_by_plural.values())
+    return [
+        replace(best_type, served_versions=tuple(versions_by_plural[plural]))
+        for plural, best_type in best_by_plural.items()
+    ]
 
 
 def _rank_type_version(resource_type: ResourceType) -> int:

@@ -30,7 +30,7 @@ _APPLY_LINE = (
     "create-object may; fields left out stay; no Secret, no `until`, and no other step beside it"
 )
 _OPEN_SENTENCE = (
-    "Open namespaces (CLUSTER/NAMESPACE; * also allows creating and deleting namespaces): {places}. There, offer any "
+    "Open namespaces (CLUSTER/NAMESPACE; * also allows creating, labelling and deleting namespaces): {places}. There, offer any "
     "change of an object instead of a kubectl command, except of Secrets, of Argo CD's or Flux's objects, and access to a node."
 )
 _OBVIOUS_ARGUMENTS = ("cluster", "namespace", "kind", "name")

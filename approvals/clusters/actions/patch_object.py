@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 from collections.abc import Sequence
 from dataclasses import replace
 from typing import override
@@ -17,6 +18,7 @@ from interlock.approvals.clusters.edits.action import (
     require_allowed_content,
 )
 from interlock.approvals.clusters.edits.addresses import reject_addresses
+from interlock.approvals.clusters.edits.alternatives import names_choice, remove_excluded_fields
 from interlock.approvals.clusters.edits.arguments import PatchObjectArgs
 from interlock.approvals.clusters.edits.content import apply_edit, read_content, require_visible_edit
 from interlock.approvals.clusters.edits.field_rules import WORKLOADS
@@ -25,6 +27,7 @@ from interlock.approvals.clusters.edits.grants import (
     require_granted_kind,
 )
 from interlock.approvals.clusters.edits.inventory import Inventory
+from interlock.approvals.clusters.edits.namespace_rules import LABEL_WARNING
 from interlock.approvals.clusters.edits.readiness import READINESS_MARK, can_report_readiness
 from interlock.approvals.clusters.edits.removals import (
     ObservedRemoval,
@@ -56,7 +59,7 @@ from interlock.approvals.contract.model import (
     build_effect_status,
 )
 from interlock.approvals.contract.writes import Patch
-from interlock.approvals.edit_settings import OPEN_GRANT
+from interlock.approvals.edit_settings import NAMESPACES, OPEN_GRANT
 from interlock.core.clusters.object_diff import Diff, Object, diff_objects
 from interlock.core.clusters.objects import KubeObject
 from interlock.core.errors import BadInput
@@ -82,6 +85,16 @@ class PatchObject(ContentEdit[PatchObjectArgs]):
     @override
     def describe_undo(self, args: PatchObjectArgs) -> str:
         return self.undo_description if args.resource in WORKLOADS else "patch-object with the earlier values"
+
+    @override
+    def normalize_args(self, args: PatchObjectArgs, context: ActionContext) -> PatchObjectArgs:
+        if not (context.edits.is_open(args.namespace) and names_choice(args.fields)):
+            return args
+        fields = remove_excluded_fields(args.fields, self.fetch_target(args, context).raw)
+        if fields == args.fields:
+            return args
+        # The executor reads the arguments from canonical JSON, whose keys are sorted.
+        return args.model_copy(update={"fields": json.loads(json.dumps(fields, sort_keys=True))})
 
     @override
     def read_current_state(self, args: PatchObjectArgs, context: ActionContext) -> ObservedState:
@@ -142,6 +155,8 @@ class PatchObject(ContentEdit[PatchObjectArgs]):
         warnings: list[str] = []
         if args.resource == "configmaps":
             warnings.append("running pods may need a restart to read this")
+        if args.resource == NAMESPACES and JsonView(args.fields).get_child("metadata", "labels"):
+            warnings.append(LABEL_WARNING)
         if "template" in _list_changed_workload_fields(args, observed):
             warnings += build_unreplaced_pod_warnings(observed.object)
         if reason := build_patch_undo(args, observed).reason:

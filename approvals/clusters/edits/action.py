@@ -20,6 +20,10 @@ from interlock.approvals.clusters.edits.grants import (
     require_granted_kind,
 )
 from interlock.approvals.clusters.edits.named_checks import list_check_harms, run_field_checks
+from interlock.approvals.clusters.edits.namespace_rules import (
+    list_new_namespace_harms,
+    require_allowed_namespace_edit,
+)
 from interlock.approvals.clusters.edits.privileges import list_closed_node_access, reject_new_privileges
 from interlock.approvals.clusters.edits.readiness import READINESS_MARK, check_readiness
 from interlock.approvals.clusters.field_merge import list_unmet_fields
@@ -34,7 +38,7 @@ from interlock.approvals.contract.model import (
     WriteIntent,
     build_effect_status,
 )
-from interlock.approvals.edit_settings import OPEN_GRANT, EditVerb, KindGrant
+from interlock.approvals.edit_settings import NAMESPACES, OPEN_GRANT, EditVerb, KindGrant
 from interlock.core.clusters.object_diff import Diff, Object, diff_objects
 from interlock.core.clusters.objects import KubeObject
 from interlock.core.errors import PolicyDenied
@@ -56,12 +60,16 @@ class ContentEdit(Action[EditArgsT]):
         # A default or a mutating webhook may have added a right that the request does not name.
         before, after = diff.changes[0].objects or ({}, {})
         reject_new_privileges(args.target, before, after, context.edits)
-        if context.rates_by_effect and observed.object.uid:  # An object to create has none.
+        is_new = not observed.object.uid
+        is_namespace = args.resource == NAMESPACES  # Its annotations can steer admission, so none is routine.
+        if context.rates_by_effect and not is_new and not is_namespace:
             assessment = assess_effect(
                 args.target, diff, observed.related_objects, accepts_variables=context.accepts_variables
             )
         else:
             assessment = assess_changed_fields(args.target, diff, accepts_variables=context.accepts_variables)
+        if is_namespace and is_new:
+            assessment = add_findings(assessment, list_new_namespace_harms(KubeObject(after)))
         return add_findings(
             assessment, list_check_harms(args.resource, observed.object, KubeObject(after), context)
         )
@@ -91,6 +99,8 @@ def require_allowed_content(
     if verb == "create" and grant is not OPEN_GRANT:
         grant = KindGrant()  # A kind's `fields` limit only patches.
     require_granted_fields(args.resource, grant, diff_objects(before, after), is_new=verb == "create")
+    if verb == "patch" and args.resource == NAMESPACES:
+        require_allowed_namespace_edit(observed.object, KubeObject(after))
     reject_own_object(KubeObject(after))
     for version in (observed.object, KubeObject(after)):
         reject_gitops_setting(version, context.edits)

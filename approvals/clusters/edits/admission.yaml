@@ -115,9 +115,15 @@ variables:
   - name: is_opened
     expression: >-
       variables.is_open_space && (variables.kind == 'namespaces'
-      ? '*' in variables.open_namespaces && variables.verb in ['create', 'delete']
+      ? '*' in variables.open_namespaces
       : !(variables.kind in variables.closed_kinds) && !variables.closed_groups.exists(group, variables.kind.endsWith('.' + group))
       && !variables.reaches_node)
+  - name: enforced_levels
+    expression: >-
+      variables.objects.map(o, string(o.?metadata.?labels[?'pod-security.kubernetes.io/enforce'].orValue('')))
+  - name: enforced_versions
+    expression: >-
+      variables.objects.map(o, string(o.?metadata.?labels[?'pod-security.kubernetes.io/enforce-version'].orValue('latest')))
   - name: is_open_edit
     expression: "variables.is_open_space && variables.is_edit"
   - name: is_listed
@@ -156,6 +162,15 @@ validations:
     expression: >-
       !variables.is_open_edit || variables.kind != 'configmaps' || !('argocd' in variables.protected_namespaces)
       || variables.objects.all(o, o.?metadata.?labels[?'app.kubernetes.io/part-of'].orValue('') != 'argocd')
+  # The same rule as in `namespace_rules.py`.
+  - message: only the labels and annotations of a namespace change, and its Pod Security never gets weaker
+    expression: >-
+      variables.kind != 'namespaces' || variables.verb != 'patch' || (variables.specs[0] == variables.specs[1]
+      && variables.objects.all(o, o.metadata.?finalizers.orValue([]) == variables.objects[0].metadata.?finalizers.orValue([])
+      && o.metadata.?ownerReferences.orValue([]) == variables.objects[0].metadata.?ownerReferences.orValue([]))
+      && (variables.enforced_levels[0] == variables.enforced_levels[1]
+      ? variables.enforced_versions[1] in ['latest', variables.enforced_versions[0]]
+      : variables.enforced_levels[0] != 'restricted' && variables.enforced_levels[1] in ['baseline', 'restricted']))
   - message: approvals.edits.kinds does not list this verb and kind, and approvals.edits.open does not cover it
     expression: "!variables.is_edit || variables.is_listed || variables.is_opened"
   - message: an edit never touches a protected namespace, a cluster-wide object or Interlock's own objects

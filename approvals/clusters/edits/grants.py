@@ -47,7 +47,7 @@ def require_granted_kind(verb: EditVerb, args: EditArgs, context: ActionContext)
     """Return the grant for this edit. Raises PolicyDenied if there is none, or the namespace is protected."""
     edits = context.edits
     grant = edits.find_write_grant(verb, args.resource, namespace=args.namespace, name=args.name)
-    if is_closed_kind(args.resource) or (args.resource == NAMESPACES and verb == "patch"):
+    if is_closed_kind(args.resource):
         raise PolicyDenied(
             f"an edit may never {verb} {args.resource}",
             rule="edit-forbidden",

@@ -25,7 +25,11 @@ BUILT_IN_GROUPS = (
 READ_VERBS = ("get", "list", "watch")
 # Kubernetes lets an account grant only the rights that it holds, so it holds the verbs that ordinary Roles name.
 WRITE_VERBS = ("create", "patch", "update", "delete", "deletecollection")
-NAMESPACE_RULE: JsonValue = {"apiGroups": [""], "resources": [NAMESPACES], "verbs": ["create", "delete"]}
+NAMESPACE_RULE: JsonValue = {
+    "apiGroups": [""],
+    "resources": [NAMESPACES],
+    "verbs": ["create", "patch", "delete"],
+}
 _CORE_RESOURCES = (
     *("configmaps", "endpoints", "events", "limitranges", "persistentvolumeclaims", "pods", "podtemplates"),
     *("replicationcontrollers", "resourcequotas", "serviceaccounts", "services"),

@@ -273,3 +273,11 @@ def test_somebody_whose_edit_was_denied_cannot_approve_it_within_a_manifest(gate
     args = {"cluster": "prod", **build_apply(build_edit_step("new"), build_creation("new"))["args"]}
     change = gate.change_client.request_change(gate.who("cho"), "apply", args, reason="again")
     assert gate.change_store.read_row(change.id).load_proposal().earlier_authors == ("oidc:ana",)
+
+
+def test_a_generated_name_needs_an_open_namespace(gate):
+    document = build_object(build_creation("new")) | {
+        "metadata": {"namespace": "shop", "generateName": "new-"}
+    }
+    change = gate.request_action({"action": "apply", "args": {"objects": [document]}})
+    assert "metadata.generateName of configmaps may not be edited" in change.note

@@ -55,7 +55,8 @@ def test_a_place_opens_one_namespace_of_one_cluster():
         ("lab/*", "create", "pods", "shop", "a"),
         ("prod/*", "create", "pods", "kube-system", "a"),
         ("prod/*", "delete", "namespaces", "", "argocd"),
-        ("prod/*", "patch", "namespaces", "", "shop"),
+        ("prod/shop", "patch", "namespaces", "", "shop"),
+        ("prod/*", "patch", "namespaces", "", "argocd"),
         ("prod/*", "create", "clusterroles.rbac.authorization.k8s.io", "", "a"),
     ],
 )
