@@ -14,8 +14,6 @@ from pydantic import JsonValue
 from sqlalchemy import Connection, Text, cast, false, or_, select
 
 from interlock.approvals.contract.model import Target
-from interlock.approvals.registry import find_action
-from interlock.approvals.sequences.arguments import SequenceArgs, parse_steps
 from interlock.core.clusters.object_diff import diff_objects, dump_diff_value
 from interlock.core.clusters.rules.kinds import pluralize_kind
 from interlock.core.drafts.preview import Difference
@@ -48,16 +46,16 @@ def list_candidate_ids(connection: Connection, code: ChangedCode) -> Sequence[st
     return connection.scalars(query.order_by(columns.requested_at.desc())).all()
 
 
-def describe_undone_fields(fix: Change, code: ChangedCode) -> list[str]:
-    """Return a phrase for each field that gets the value from before the fix. Raises BadInput and UnknownName."""
+def describe_undone_fields(fix: Change, targets: Sequence[Target], code: ChangedCode) -> list[str]:
+    """Return a phrase for each field that gets the value from before the fix. `targets` are those of its steps."""
     if not (fix.card and fix.follow_up and fix.follow_up.stage == "held"):
         return []
-    fields = _iter_object_fields(fix, fix.card, code)
+    fields = _iter_object_fields(targets, fix.card, code)
     return [_format_field(field) for field in fields if _is_comparable(field)]
 
 
-def _iter_object_fields(fix: Change, card: Card, code: ChangedCode) -> Iterator[Difference]:
-    for target, signed_differences in _iter_signed_differences(fix, card):
+def _iter_object_fields(targets: Sequence[Target], card: Card, code: ChangedCode) -> Iterator[Difference]:
+    for target, signed_differences in _iter_signed_differences(targets, card):
         old_values = {(signed.path, signed.old) for signed in signed_differences if signed.is_field}
         for changed in code.objects:
             if not _is_target(changed, target):
@@ -73,15 +71,13 @@ def _iter_object_fields(fix: Change, card: Card, code: ChangedCode) -> Iterator[
                     )
 
 
-def _iter_signed_differences(fix: Change, card: Card) -> Iterator[tuple[Target, Sequence[CardDifference]]]:
+def _iter_signed_differences(
+    targets: Sequence[Target], card: Card
+) -> Iterator[tuple[Target, Sequence[CardDifference]]]:
     """Yield each written object with its differences on the card, which alone stores the old values."""
-    action = find_action(fix.action)
-    args = action.parse_args(fix.args)
-    if not isinstance(args, SequenceArgs):
-        yield action.resolve_target(args), card.differences
-        return
-    for step in parse_steps(args):
-        yield step.target, [difference for difference in card.differences if difference.step == step.number]
+    for number, target in enumerate(targets, start=1):
+        # A change without steps has the number 0.
+        yield target, [difference for difference in card.differences if difference.step in (0, number)]
 
 
 def _is_target(changed: ChangedObject, target: Target) -> bool:

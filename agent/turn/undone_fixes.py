@@ -26,6 +26,7 @@ from interlock.agent.turn.change_list import ListChanges
 from interlock.agent.turn.record_access import RecordAccess
 from interlock.agent.turn.record_rows import RecordRow
 from interlock.approvals.record.changes import Change
+from interlock.approvals.record.later_writes import list_step_targets
 from interlock.core.errors import BadInput, InterlockError, NotFound, PolicyDenied, UnknownName
 from interlock.core.evidence.provenance import CallRecord
 from interlock.core.formats.json_view import view_json
@@ -103,7 +104,8 @@ class _UndoneFixes(Tool[Args]):
             for change_id in change_ids:
                 with suppress(PolicyDenied, NotFound, BadInput, UnknownName):
                     fix = self._runtime.approvals.change_client.get(self._reader, change_id)
-                    if fields := describe_undone_fields(fix, code):
+                    targets = list_step_targets(self._runtime.approvals.change_store.read_row(fix.id))
+                    if fields := describe_undone_fields(fix, targets, code):
                         yield fix, fields
 
     def _find_fixed_incident(self, access: RecordAccess, fix: Change) -> RecordRow | None:

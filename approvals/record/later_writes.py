@@ -65,7 +65,7 @@ def collect_card_fields(row: ChangeRow, uncovering_origins: Collection[str] = ()
     What it wrote back for one of `uncovering_origins` is left out, because that only uncovers the value beneath.
     """
     try:
-        targets = _list_step_targets(row)
+        targets = list_step_targets(row)
         cancels = row.load_proposal().cancels
         differences = parse_stored_card(row.card or {}).differences
         uncovered_paths = list_written_back_paths(
@@ -199,7 +199,8 @@ def _collect_returned_fields(
     }
 
 
-def _list_step_targets(row: ChangeRow) -> list[Target]:
+def list_step_targets(row: ChangeRow) -> list[Target]:
+    """Return the target of each step, or the one target of a change without steps."""
     request = parse_stored_request(row.request)
     # Only the proposal of an apply has its steps, in their order.
     request_args = row.load_proposal().args if request.action == APPLY_ACTION else request.args

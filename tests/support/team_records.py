@@ -21,7 +21,7 @@ from interlock.surfaces.mcp.caller import McpCaller
 from interlock.surfaces.mcp.server import build_server, list_configured_default_tools
 from interlock.surfaces.mcp.settings import McpSettings
 from tests.agent.incidents.conftest import alert, webhook
-from tests.fakes.changing import BO, CY, bundle, sections
+from tests.fakes.changing import ANA, BO, CY, bundle, sections
 from tests.fakes.rolling_kube import RollingKube
 from tests.support.demo_runtime import TRIAGE_READS, opened
 from tests.support.git_files import commit_files
@@ -91,10 +91,10 @@ class Team:
         incident = self.send_alert(namespace, name, title)
         change = self.request_change(action, args, incident.thread_conversation)
         assert change.state == "PROPOSED", change.note
-        approver = Approver(
-            ResolvedPrincipal(Principal(BO), alias=BO, known=True), datetime.now(UTC), "", "web"
-        )
-        self.runtime.approvals.workflow.submit_decision(approver, change.id, change.digest, "approve", "")
+        for person in (BO, ANA)[: change.card.need["quorum"]]:
+            principal = ResolvedPrincipal(Principal(person), alias=person, known=True)
+            approver = Approver(principal, datetime.now(UTC), "", "web")
+            self.runtime.approvals.workflow.submit_decision(approver, change.id, change.digest, "approve", "")
         self.runtime.approvals.worker.run_single_pass()
         follow_ups = FollowUpStore(self.runtime.store, SystemClock())
         progress = Progress().copy_with_milestone(stage, datetime.now(UTC), "The verdict.")
@@ -140,7 +140,9 @@ def build_raise(namespace, name):
 
 
 @contextmanager
-def open_team(folder, rules="", places=("deploy/shop", "deploy/vault"), model=None, **more_settings):
+def open_team(
+    folder, rules="", places=("deploy/shop", "deploy/vault"), model=None, edits=None, **more_settings
+):
     """`prices` and `cart` run with 48Mi in two namespaces, and Git has 192Mi. A place ends in its namespace."""
     repository = folder / "gitops"
     files = {
@@ -154,7 +156,10 @@ def open_team(folder, rules="", places=("deploy/shop", "deploy/vault"), model=No
             for name in ("prices", "cart"):
                 kube.deploy(namespace, name, **build_container("48Mi"))
         settings = sections(
-            kube.url, bundle(folder / "policy", extra=TRIAGE_READS + SENDER_RULE + rules), steps=True
+            kube.url,
+            bundle(folder / "policy", extra=TRIAGE_READS + SENDER_RULE + rules),
+            steps=True,
+            edits=edits or {},
         )
         settings |= {"knowledge": {"folders": [str(repository)]}, **more_settings}
         with opened(folder, folder.parent / "cache", settings, replay=None, model=model) as runtime:

@@ -80,7 +80,7 @@ def test_unquoted_values_are_read_as_kubectl_reads_them():
         ([rename_settings("a\nb")], "object 1 of the manifest: name"),
         ([SETTINGS, SETTINGS], "has ConfigMap shop/settings twice"),
         ([{**SETTINGS, "metadata": {"name": "a"}}], "ConfigMap a names no namespace"),
-        ([{**SETTINGS, "metadata": {"generateName": "a-"}}], "has no metadata.name"),
+        ([{**SETTINGS, "metadata": {"labels": {}}}], "has no metadata.name"),
         ([SETTINGS, "words"], "object 2 of the manifest has no apiVersion"),
         ([None], "has no object"),
         ([rename_settings(f"a{number}") for number in range(101)], "at most 100 objects"),

@@ -102,6 +102,24 @@ def test_each_step_counts_for_its_own_object(tmp_path):
         assert list_remarks(team, path="deploy/shop/cart.yaml") == []
 
 
+def test_each_object_of_an_apply_counts_like_a_step(tmp_path):
+    def build_object(name, limits):
+        template = {"spec": {"containers": [{"name": "app", "resources": {"limits": limits}}]}}
+        metadata = {"name": name, "namespace": "shop"}
+        return {
+            "apiVersion": "apps/v1",
+            "kind": "Deployment",
+            "metadata": metadata,
+            "spec": {"template": template},
+        }
+
+    objects = [build_object("cart", {"memory": "48Mi"}), build_object("prices", {"memory": "192Mi"})]
+    with open_team(tmp_path, edits={"open": ["toy/shop"]}) as team:
+        team.fix_incident("shop", "prices", "apply", {"objects": objects})
+        assert len(list_remarks(team)) == 1
+        assert list_remarks(team, path="deploy/shop/cart.yaml") == []
+
+
 def test_the_default_cluster_is_only_a_guess_for_a_named_environment(tmp_path):
     with open_team(tmp_path, places=["envs/staging/shop"]) as team:
         team.raise_memory("shop")
