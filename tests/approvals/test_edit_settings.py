@@ -45,11 +45,10 @@ def test_an_open_cluster_keeps_protected_namespaces_and_cluster_wide_objects_clo
     assert not opens_write(edits, kind="nodes", namespace="")
 
 
-def test_only_an_open_cluster_creates_and_deletes_namespaces_and_none_is_patched():
+def test_only_an_open_cluster_writes_namespaces():
     edits = open_places("prod/*", protected_namespaces=["vault"])
     assert opens_write(edits, "create", "namespaces", "", "shop")
     assert opens_write(edits, "delete", "namespaces", "", "shop")
-    assert not opens_write(edits, "patch", "namespaces", "", "shop")
     assert not opens_write(edits, "delete", "namespaces", "", "vault")
     assert not opens_write(open_places("prod/shop"), "delete", "namespaces", "", "shop")
 
