@@ -148,8 +148,9 @@ def test_the_chat_side_asks_and_the_other_process_previews_decides_and_executes(
 
         _until(ended, "it was not executed")
         assert interlock("show", change["id"], "--token-file", str(token)).code == 0
-        token.write_text(provider.token(sub="bo", aud="another-service"))
-        assert interlock("show", change["id"], "--token-file", str(token)).code != 0
+        foreign_token = tmp_path / "foreign"
+        foreign_token.write_text(provider.token(sub="bo", aud="another-service"))
+        assert "InvalidClaim aud" in interlock("show", change["id"], "--token-file", str(foreign_token)).err
         own = tmp_path / "own"
         own.write_text(provider.token(sub="ana", auth_time=int(time.time())))
         halted = interlock("halt", "--reason", "odd", "--token-file", str(own))
