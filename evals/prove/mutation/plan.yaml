@@ -39,6 +39,9 @@ targets:
       - tests/approvals/clusters/edits/test_rule_edges.py
       - tests/approvals/clusters/edits/test_rules.py
       - tests/approvals/clusters/edits/test_variable_values.py
+      - tests/approvals/clusters/edits/test_open_grants.py
+      - tests/approvals/clusters/edits/test_open_privileges.py
+      - tests/approvals/clusters/edits/test_open_namespaces.py
   - module: interlock.approvals.clusters.edits.privileges
     tests: *edits
   - module: interlock.approvals.clusters.edits.field_rules
@@ -69,7 +72,9 @@ targets:
   - module: interlock.approvals.gate.review.end_schedule
     tests: [tests/approvals/gate/review/test_end_schedule.py]
   - module: interlock.approvals.gate.review.remaining_undo
-    tests: [tests/approvals/gate/review/test_remaining_undo.py]
+    tests:
+      - tests/approvals/gate/review/test_remaining_undo.py
+      - tests/approvals/test_overtaken_undo.py::test_an_undo_has_a_field_again_once_the_change_that_set_it_for_good_is_undone
   - module: interlock.approvals.clusters.reach
     tests: [tests/approvals/clusters/test_reach.py]
   - module: interlock.approvals.contract.lost_writes
@@ -134,6 +139,8 @@ targets:
       - tests/approvals/clusters/test_access_review.py
   - module: interlock.approvals.gate.execution.preflight
     tests:
+      - tests/approvals/sequences/test_apply_runs.py
+      - tests/approvals/gate/execution/test_command_run.py
       - tests/approvals/record/test_earlier_rows.py
       - tests/approvals/gate/execution/test_preflight.py
       - tests/approvals/gate/execution/test_reassessment.py
@@ -178,6 +185,8 @@ targets:
       - tests/approvals/gate/execution/test_signed_writes.py
   - module: interlock.approvals.gate.review.proposal_builder
     tests:
+      - tests/approvals/sequences/test_apply_runs.py
+      - tests/approvals/sequences/test_apply.py::test_steps_of_ones_own_choice_are_refused
       - tests/approvals/gate/review/test_proposal_builder.py
       - tests/approvals/clusters/actions/test_silence_readers.py::test_a_bundle_hides_only_the_silence_of_a_forbidden_namespace
       - tests/approvals/test_ends.py::test_keeping_needs_as_many_people_as_the_change
@@ -207,6 +216,7 @@ targets:
     tests: [tests/approvals/tasks/test_template.py]
   - module: interlock.approvals.gate.execution.sequence
     tests:
+      - tests/approvals/sequences/test_apply_runs.py
       - tests/approvals/record/test_earlier_rows.py
       - tests/approvals/sequences/test_steps.py
       - tests/approvals/sequences/test_stuck_pod.py
@@ -308,6 +318,146 @@ targets:
     tests:
       - tests/approvals/record/test_output_text.py
       - *lean
+  - module: interlock.approvals.gate.http_writer
+    tests:
+      - tests/approvals/gate/test_open_writer.py
+      - *lean
+  - module: interlock.approvals.gate.execution.mutator
+    tests:
+      - tests/approvals/gate/test_open_writer.py
+      - *lean
+  - module: interlock.approvals.gate.rules.manifest_resolution
+    tests:
+      - tests/approvals/sequences/test_apply.py::test_steps_of_ones_own_choice_are_refused
+      - tests/approvals/sequences/test_apply.py::test_the_undo_of_many_objects_needs_no_setting
+      - tests/approvals/sequences/test_apply.py::test_an_unchanged_object_is_written_if_that_makes_a_temporary_value_last
+      - tests/approvals/sequences/test_apply_runs.py
+  - module: interlock.approvals.gate.execution.executor
+    tests:
+      - tests/approvals/sequences/test_apply_runs.py
+      - tests/approvals/gate/execution/test_command_run.py
+      - *lean
+  - module: interlock.approvals.gate.review.earlier_requests
+    tests:
+      - tests/approvals/sequences/test_apply.py::test_somebody_whose_edit_was_denied_cannot_approve_it_within_a_manifest
+  - module: interlock.approvals.clusters.edits.named_checks
+    tests:
+      - tests/approvals/clusters/edits/test_named_checks.py
+      - *lean
+  - module: interlock.approvals.clusters.edits.removals
+    tests:
+      - tests/approvals/clusters/edits/test_removals.py
+      - *lean
+  - module: interlock.approvals.clusters.edits.inventory
+    tests:
+      - tests/approvals/clusters/edits/test_removals.py
+      - *lean
+  - module: interlock.approvals.clusters.edits.open_role
+    tests:
+      - tests/approvals/clusters/edits/test_open_role.py
+      - *lean
+  - module: interlock.approvals.clusters.edits.manifests
+    tests:
+      - tests/approvals/clusters/edits/test_open_role.py
+      - *lean
+  - module: interlock.approvals.clusters.edits.namespace_rules
+    tests:
+      - tests/approvals/clusters/edits/test_open_grants.py
+      - *lean
+  - module: interlock.approvals.clusters.edits.arguments
+    tests:
+      - tests/approvals/clusters/edits/test_open_grants.py
+      - *lean
+  - module: interlock.approvals.clusters.edits.readiness
+    tests:
+      - tests/approvals/clusters/edits/test_reported_states.py
+      - *lean
+  - module: interlock.approvals.clusters.edits.alternatives
+    tests:
+      - tests/approvals/clusters/edits/test_alternatives.py
+      - *lean
+  - module: interlock.approvals.clusters.edits.action
+    tests:
+      - tests/approvals/clusters/edits/test_open_actions.py
+      - tests/approvals/clusters/edits/test_open_namespaces.py
+      - tests/approvals/clusters/edits/test_readiness.py
+      - *lean
+  - module: interlock.approvals.clusters.actions.create_object
+    tests:
+      - tests/approvals/clusters/edits/test_open_actions.py
+      - tests/approvals/clusters/edits/test_open_namespaces.py
+      - tests/approvals/clusters/edits/test_readiness.py
+      - *lean
+  - module: interlock.approvals.clusters.actions.patch_object
+    tests:
+      - tests/approvals/clusters/edits/test_open_actions.py
+      - tests/approvals/clusters/edits/test_open_namespaces.py
+      - tests/approvals/clusters/edits/test_readiness.py
+      - *lean
+  - module: interlock.approvals.clusters.actions.delete_object
+    tests:
+      - tests/approvals/clusters/edits/test_open_actions.py
+      - tests/approvals/clusters/edits/test_open_namespaces.py
+      - tests/approvals/clusters/edits/test_readiness.py
+      - *lean
+  - module: interlock.approvals.clusters.actions.set_image
+    tests:
+      - tests/approvals/clusters/edits/test_open_actions.py
+      - tests/approvals/clusters/edits/test_open_namespaces.py
+      - tests/approvals/clusters/edits/test_readiness.py
+      - *lean
+  - module: interlock.approvals.clusters.deletion
+    tests:
+      - tests/approvals/clusters/edits/test_open_actions.py
+      - tests/approvals/clusters/edits/test_open_namespaces.py
+      - tests/approvals/clusters/edits/test_readiness.py
+      - *lean
+  - module: interlock.approvals.clusters.command_reach
+    tests:
+      - tests/approvals/clusters/test_command_reach.py
+      - *lean
+  - module: interlock.approvals.clusters.debug_container
+    tests:
+      - tests/approvals/clusters/test_command_reach.py
+      - *lean
+  - module: interlock.approvals.clusters.field_checks
+    tests:
+      - tests/approvals/clusters/edits/test_named_checks.py
+      - *lean
+  - module: interlock.approvals.clusters.field_merge
+    tests:
+      - tests/approvals/sequences/test_manifest_merge.py
+      - *lean
+  - module: interlock.approvals.clusters.actions.exec
+    tests:
+      - tests/approvals/clusters/actions/test_exec_preview.py
+      - *lean
+  - module: interlock.approvals.sequences.manifests
+    tests:
+      - tests/approvals/sequences/test_manifests.py
+      - tests/approvals/sequences/test_manifest_steps.py
+      - *lean
+  - module: interlock.approvals.sequences.manifest_steps
+    tests:
+      - tests/approvals/sequences/test_manifest_steps.py
+      - *lean
+  - module: interlock.approvals.sequences.arguments
+    tests:
+      - tests/approvals/sequences/test_manifest_steps.py
+      - *lean
+  - module: interlock.approvals.sequences.actions.apply
+    tests:
+      - tests/approvals/sequences/test_manifest_steps.py
+      - tests/approvals/sequences/test_manifests.py
+      - *lean
+  - module: interlock.approvals.sequences.manifest_merge
+    tests:
+      - tests/approvals/sequences/test_manifest_merge.py
+      - *lean
+  - module: interlock.approvals.sequences.preview
+    tests:
+      - tests/approvals/sequences/test_apply.py
+      - tests/approvals/sequences/test_apply_runs.py
 explained:
   "is_medium_risk: return False  # A key of a ConfigMap may be a variable, through envFrom.: return -> return None": the caller only tests whether it is true
   ": _MAX_ADJOINING_WINDOWS = 400: 400 -> 401": a bound on a search that otherwise need not end; any number near a year of days does
@@ -445,3 +595,6 @@ explained:
   "GitOpsPause.read_current_state: paused_deployer = predict_object_after_write(self.write(args, observed), deployer.raw) or {}: predict_object_after_write(self.write(args, observed), deployer.raw) or {} -> predict_object_after_write(self.write(args, observed), deployer.raw)": a patch of an object always gives an object; the default is for the type checker
   "OutdatedProposals.close_outdated: reason = \"\": reason = None": the reason is only tested for being true
   "OutdatedProposals._find_reason: return \"\": return -> return None": the caller only tests whether it is true
+  ": OPEN_GRANT = OpenGrant.model_construct(verbs=[\"patch\", \"create\", \"delete\"], fields=[]): without fields=[]": the field has this default
+  "EditSettings.is_open: return False: return -> return None": the callers only test whether it is true
+  "is_forbidden_group: return any(f\".{group}\".endswith(f\".{forbidden_group}\") for forbidden_group in FORBIDDEN_GROUPS): '.' -> 'XX.'": only the end of the text is compared
