@@ -3,14 +3,14 @@
 from __future__ import annotations
 
 from dataclasses import dataclass
-from datetime import datetime
+from datetime import UTC, datetime, timedelta
 from math import isfinite
 
 from pydantic import JsonValue
 
 from interlock.agent.investigation.calls import ToolCaller
 from interlock.approvals.record.symptoms import MeasuredSymptom, SymptomProbe, SymptomSample
-from interlock.core.clock import format_time
+from interlock.core.clock import format_time, parse_time
 from interlock.core.errors import BadInput, NotFound, UnknownName, Unreachable
 from interlock.core.evidence.good_news import Unproven, conclude_good_news
 from interlock.core.evidence.model import Evidence
@@ -90,6 +90,26 @@ def read_query_total(
     query_args = {"query": query, "source": probe.source, "cluster": cluster, "at": format_time(at)}
     series = _require_whole(call_tool("metrics_query", {**query_args})).parse_data(MetricReport).series
     return sum(value for row in series for _, value in row.points[-1:] if isfinite(value))
+
+
+def read_query_course(
+    call_tool: ToolCaller, probe: SymptomProbe, cluster: str, query: str, report: MetricReport
+) -> dict[datetime, float]:
+    """Return the sum of another query's values at each time of a report."""
+    query_args: dict[str, JsonValue] = {
+        "query": query,
+        "source": probe.source,
+        "cluster": cluster,
+        "minutes": (parse_time(report.end) - parse_time(report.start)) // timedelta(minutes=1),
+        "step": report.step,
+        "at": report.end,
+    }
+    totals: dict[datetime, float] = {}
+    for row in _require_whole(call_tool("metrics_query", query_args)).parse_data(MetricReport).series:
+        for timestamp, value in row.points:
+            at = datetime.fromtimestamp(timestamp, UTC)
+            totals[at] = totals.get(at, 0) + value
+    return totals
 
 
 def search_probe_lines(

@@ -38,13 +38,17 @@ _SAMPLES_PER_MINUTE = SETTLING_TIME // _STEP
 
 @dataclass(frozen=True)
 class SymptomSeries:
-    """The worst value at each time, oldest first. `baseline` is the value at which the symptom was first measured."""
+    """The worst value at each time, oldest first. `baseline` is the value at which the symptom was first measured.
+
+    At `idle_times`, missing requests explain the healthy value. They neither add to a healthy stretch nor end it.
+    """
 
     probe: SymptomProbe
     samples: Sequence[SymptomSample]
     written_at: datetime
     baseline: SymptomSample
     evidence: Evidence
+    idle_times: frozenset[datetime] = frozenset()
 
     def find_sample(self, moment: datetime) -> SymptomSample | None:
         """Return the last sample of the minute up to a moment."""
@@ -64,7 +68,7 @@ class SymptomSeries:
     def recovery(self) -> SymptomSample | None:
         """The first sample of the first healthy minute that reaches beyond the write."""
         for first, last in self._healthy_runs:
-            if last.at - max(first.at, self.written_at) >= SETTLING_TIME:
+            if self._measure_busy_time(max(first.at, self.written_at), last.at) >= SETTLING_TIME:
                 return first
         return None
 
@@ -72,7 +76,7 @@ class SymptomSeries:
     def present_recovery(self) -> SymptomSample | None:
         """The first sample of the healthy stretch that goes on now, if it has lasted for a minute."""
         for first, last in self._healthy_runs[-1:]:
-            if last == self.samples[-1] and last.at - first.at >= SETTLING_TIME:
+            if last == self.samples[-1] and self._measure_busy_time(first.at, last.at) >= SETTLING_TIME:
                 return first
         return None
 
@@ -103,8 +107,9 @@ class SymptomSeries:
         if not self.samples:
             return SymptomObservation("unread", f"{title} has no series")
         if self.recovery is None:
+            period = "a minute with enough requests" if self.idle_times else "a minute"
             return SymptomObservation(
-                "unread", f"{title} has been healthy for less than a minute", is_early=True
+                "unread", f"{title} has been healthy for less than {period}", is_early=True
             )
         watch_start = min(self.recovery.at, deadline)
         watch_end = self.recovery.at + SETTLING_TIME + timeouts.watch_period
@@ -180,11 +185,15 @@ class SymptomSeries:
         for sample in self.samples:
             if self._compute_excess(sample):
                 first = None
-            else:
-                if first is None or sample.at - last_by_first[first].at > MAX_HEALTHY_GAP:
-                    first = sample
+                continue
+            if first is None or sample.at - last_by_first[first].at > MAX_HEALTHY_GAP:
+                first = None if sample.at in self.idle_times else sample
+            if first:
                 last_by_first[first] = sample
         return list(last_by_first.items())
+
+    def _measure_busy_time(self, start: datetime, end: datetime) -> timedelta:
+        return end - start - _STEP * sum(start < at <= end for at in self.idle_times)
 
     def _compute_excess(self, sample: SymptomSample) -> float:
         return self.probe.compute_excess(sample.value)

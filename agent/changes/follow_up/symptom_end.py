@@ -5,7 +5,7 @@ Where they do not show it, the end is the first check that found no symptom.
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Collection, Sequence
 from dataclasses import dataclass
 from datetime import datetime, timedelta
 
@@ -37,11 +37,19 @@ class SymptomEnd:
 
 
 def date_recovery(
-    probe: SymptomProbe, samples: Sequence[SymptomSample], recovery: SymptomSample
+    probe: SymptomProbe,
+    samples: Sequence[SymptomSample],
+    recovery: SymptomSample,
+    idle_times: Collection[datetime],
 ) -> SymptomEnd:
-    """Return the first healthy value after the last unhealthy one before a recovery. A gap leaves the time open."""
+    """Return the first healthy value after the last unhealthy one before a recovery.
+
+    A gap leaves the time open, and so do the `idle_times`, at which requests were missing.
+    """
     first_healthy = recovery
-    for sample in reversed([sample for sample in samples if sample.at < recovery.at]):
+    for sample in reversed(
+        [sample for sample in samples if sample.at < recovery.at and sample.at not in idle_times]
+    ):
         if probe.compute_excess(sample.value):
             return SymptomEnd(first_healthy.at, is_exact=first_healthy.at - sample.at <= MAX_HEALTHY_GAP)
         first_healthy = sample

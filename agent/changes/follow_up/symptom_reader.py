@@ -5,7 +5,7 @@ No other change has any part in these reads, so none can alter a verdict's stage
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from datetime import datetime
 from functools import cached_property
 from typing import TYPE_CHECKING
@@ -17,6 +17,7 @@ from interlock.agent.changes.follow_up.series import SETTLING_TIME, SymptomSerie
 from interlock.agent.changes.follow_up.symptom import SymptomObservation, list_symptom_objects
 from interlock.agent.changes.follow_up.symptom_end import SymptomEnd, date_recovery, measure_symptom_end
 from interlock.agent.changes.follow_up.traffic import TrafficReader
+from interlock.core.errors import suppress_read_errors
 
 if TYPE_CHECKING:
     from interlock.agent.changes.follow_up.outcome import SymptomTimeouts
@@ -57,10 +58,13 @@ class SymptomReader:
 
     @cached_property
     def series(self) -> SymptomSeries | None:
-        """The symptom's metric around the write. None if it has no metric, or that could not be read."""
-        if self.measured is None or not self.measured.probe.query:
+        """The symptom's metric around the write. None without a metric, or if it or its requests cannot be read."""
+        if self.measured is None or self.traffic is None or not self.measured.probe.query:
             return None
-        return read_series(self.tool_runner, self.measured, self.written_at, self.now)
+        if series := read_series(self.tool_runner, self.measured, self.written_at, self.now):
+            with suppress_read_errors():
+                return replace(series, idle_times=self.traffic.read_idle_times(series.evidence))
+        return None
 
     @cached_property
     def history(self) -> SymptomHistory | None:
@@ -83,26 +87,18 @@ class SymptomReader:
     @cached_property
     def end(self) -> SymptomEnd:
         """When the symptom ended, given that it is gone. A number that fell with its requests dates no end."""
-        start = self.healthy_since.at
-        # The first minute shows a short pause. A slow rate of requests shows one only later.
-        for duration in sorted({SETTLING_TIME, max((self.now - start) / 2, SETTLING_TIME)}):
-            read_at = min(start + duration, self.now)
-            if self.traffic and self.traffic.describe_missing_traffic(since=start, now=read_at):
-                return SymptomEnd(self.now, is_exact=False)
-        return self.healthy_since
-
-    @cached_property
-    def healthy_since(self) -> SymptomEnd:
-        """When the symptom last showed, whether or not requests arrived afterwards."""
         recovery = self._find_series_recovery()
         if self.series is None or recovery is None:
             return measure_symptom_end(
                 self.tool_runner, self.symptom, self.progress, self.written_at, self.now
             )
+        probe = self.series.probe
+        end = date_recovery(probe, self.series.samples, recovery, self.series.idle_times)
         # A symptom that ended long before the write shows its end only in the hours before.
-        end = date_recovery(self.series.probe, self.series.samples, recovery)
-        if end.at == self.series.samples[0].at and self.history:
-            return date_recovery(self.series.probe, self.history.samples, recovery)
+        if end.at == self.series.samples[0].at and self.traffic and self.history and self.history.evidence:
+            with suppress_read_errors():
+                idle_times = self.traffic.read_idle_times(self.history.evidence)
+                return date_recovery(probe, self.history.samples, recovery, idle_times)
         return end
 
     def _find_series_recovery(self) -> SymptomSample | None:
@@ -119,16 +115,18 @@ class SymptomReader:
 
     def confirm_by_series(self, observation: SymptomObservation) -> SymptomObservation:
         """Correct a check that finds no symptom by what its series and its traffic show since the write."""
+        if observation.state != "gone":
+            return observation
         observation = self._confirm_by_course(observation)
-        if observation.state != "gone" or self.traffic is None:
+        if not (observation.state == "gone" or observation.is_early) or self.traffic is None:
             return observation
         is_watched = self.progress.stage == "gone"
-        ended_at = (self.progress.symptom_ended_at if is_watched else None) or self.healthy_since.at
+        ended_at = (self.progress.symptom_ended_at if is_watched else None) or self.end.at
         reason = self.traffic.describe_missing_traffic(since=ended_at, now=self.now)
         return SymptomObservation("unread", reason) if reason else observation
 
     def _confirm_by_course(self, observation: SymptomObservation) -> SymptomObservation:
-        if observation.state != "gone" or self.measured is None or not self.measured.probe.query:
+        if self.measured is None or not self.measured.probe.query:
             return observation
         title = self.measured.probe.title
         if self.series is None:

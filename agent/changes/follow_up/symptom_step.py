@@ -22,7 +22,6 @@ from interlock.agent.changes.follow_up.past_failures import counts_only_past_fai
 from interlock.agent.changes.follow_up.presence import record_presence_after_change
 from interlock.agent.changes.follow_up.recovery import add_sample, observe_samples
 from interlock.agent.changes.follow_up.report import REPORTED_STAGES, RecoveryReport, store_recovery_report
-from interlock.agent.changes.follow_up.series import SETTLING_TIME
 from interlock.agent.changes.follow_up.side_effects import check_touched_workloads
 from interlock.agent.changes.follow_up.stopped_workloads import check_workloads_run
 from interlock.agent.changes.follow_up.symptom import (
@@ -160,7 +159,7 @@ class SymptomStep:
             update={"has_failing_workload": has_failing_workload, "has_firing_alert": bool(firing_alert)}
         )
         awaits_verdict = not (progress.gone_at or progress.has_bad_verdict)
-        if awaits_verdict and observation.state == "there" and self._has_missed_recovery(reader):
+        if awaits_verdict and observation.state == "there" and reader.has_recovered_in_time():
             progress = record_missed_recovery(progress, self.now)
             progress = add_end_report(
                 progress, reader, self._build_change_finder(reader).find_changes_near_end()
@@ -175,13 +174,6 @@ class SymptomStep:
             near_changes = self._build_change_finder(reader).find_changes_near_end()
             return add_end_report(new_progress, reader, near_changes, *caveats)
         return add_earlier_ends(new_progress, reader)
-
-    def _has_missed_recovery(self, reader: SymptomReader) -> bool:
-        """A healthy minute without requests was no recovery."""
-        if not (reader.has_recovered_in_time() and reader.traffic):
-            return False
-        since = max(reader.healthy_since.at, reader.written_at)
-        return not reader.traffic.describe_missing_traffic(since=since, now=since + SETTLING_TIME)
 
     def _check_workloads(self) -> list[SymptomObservation]:
         """Check that the symptom's workloads run, and that those which the change touched have no new failure."""

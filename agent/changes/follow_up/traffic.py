@@ -1,5 +1,6 @@
-"""Counts the requests behind a symptom, and notices a number that is healthy only because under a tenth of them are left.
+"""Counts the requests behind a symptom, and notices a number that is healthy only because they are missing.
 
+A healthy value counts only if enough requests arrived in its range to show the symptom.
 The requests are the attempts in a log, the probe's `traffic`, or the query's own counters with all their outcomes.
 """
 
@@ -8,14 +9,18 @@ from __future__ import annotations
 from collections.abc import Collection, Iterator
 from dataclasses import dataclass
 from datetime import datetime, timedelta
+from functools import cached_property
+from statistics import median
 
-from interlock.agent.changes.follow_up.measurement import read_log_page, read_query_total
-from interlock.agent.changes.follow_up.series import SETTLING_TIME
-from interlock.approvals.record.symptoms import MeasuredSymptom
+from interlock.agent.changes.follow_up.measurement import read_log_page, read_query_course, read_query_total
+from interlock.agent.changes.follow_up.series import SETTLING_TIME, list_worst_samples
+from interlock.approvals.record.symptoms import MeasuredSymptom, SymptomSample
 from interlock.core.errors import suppress_read_errors
+from interlock.core.evidence.model import Evidence
 from interlock.tools.registry import ToolRunner
 from interlock.tools.sources.metrics.promql.counters import list_request_counters
 from interlock.tools.sources.metrics.promql.query import LabelMatcher, parse_promql
+from interlock.tools.sources.metrics.report import MetricReport
 
 _MIN_REMAINING_SHARE = 0.1
 _USUAL_PERIOD = timedelta(minutes=5)
@@ -44,17 +49,35 @@ class TrafficReader:
         rates = self._iter_request_rates(max(now - since, SETTLING_TIME), now)
         return not any(after < before * _MIN_REMAINING_SHARE for before, after in rates)
 
+    def read_idle_times(self, evidence: Evidence) -> frozenset[datetime]:
+        """Return the times of a read series at which missing requests explain a healthy value.
+
+        Raises an InterlockError if the requests cannot be read.
+        """
+        probe = self.symptom.probe
+        report = evidence.parse_data(MetricReport)
+        samples = list_worst_samples(probe, report.series)
+        healthy_samples = [sample for sample in samples if not probe.compute_excess(sample.value)]
+        bad_samples = [sample for sample in samples if probe.compute_excess(sample.value)]
+        usual_value = median(sample.value for sample in bad_samples or [self.symptom.baseline])
+        idle_times: set[datetime] = set()
+        for query in self._list_rate_queries() if healthy_samples else ():
+            rates = read_query_course(self.tool_runner.call_tool, probe, self.symptom.cluster, query, report)
+            bad_rates = [rates[sample.at] for sample in bad_samples if rates.get(sample.at)]
+            usual_rate = median(bad_rates) if bad_rates else self._read_total(query, self.seen_at)
+            for sample in healthy_samples if usual_rate else ():
+                if not self._could_show_symptom(sample, rates.get(sample.at, 0) / usual_rate, usual_value):
+                    idle_times.add(sample.at)
+        return frozenset(idle_times)
+
     def describe_request_count(self, *, since: datetime, now: datetime) -> str:
         """Say how many requests have arrived since a moment. The count is a value of the source, for its readers alone."""
-        probe = self.symptom.probe
         period = f"from {since:%H:%M:%S} to {now:%H:%M:%S} UTC"
         with suppress_read_errors():
             if self.symptom.attempts_per_minute:
                 return f"Requests in the log {period}: {self._count_attempts(since, now):,}."
-            # As a divisor, every counter of `traffic` counts all requests.
-            counters = set(self._iter_counters(f"1 / ({probe.traffic})" if probe.traffic else probe.query))
-            if len(counters) == 1:
-                (counter,) = counters
+            if len(self._counters) == 1:
+                (counter,) = self._counters
                 name = parse_promql(counter).selectors[0].metric
                 if name.endswith("_bucket"):  # Each request is counted in several buckets.
                     counter = parse_promql(counter).render_with_matchers([_LAST_BUCKET])
@@ -63,6 +86,33 @@ class TrafficReader:
                 return f"Requests {period}: about {count:,.0f}, by {name or 'its counter'}."
             return "Requests were not counted."
         return "I could not count the requests."
+
+    def _could_show_symptom(self, sample: SymptomSample, request_share: float, usual_value: float) -> bool:
+        if request_share < _MIN_REMAINING_SHARE:
+            return False
+        # A count of failures falls with its requests, so it must also be lower for each request.
+        limit = max(self.symptom.probe.bound, usual_value / 2)
+        return not self._counts_failures or sample.value / request_share <= limit
+
+    def _list_rate_queries(self) -> list[str]:
+        """The rates cover the range of the symptom's query, so that both see the same requests."""
+        probe = self.symptom.probe
+        if probe.traffic and len(self._counters) != 1:
+            return [probe.traffic]
+        return [_build_rate_query(counter, _compute_query_range(probe.query)) for counter in self._counters]
+
+    @cached_property
+    def _counts_failures(self) -> bool:
+        probe = self.symptom.probe
+        has_rate = not {"rate", "irate", "increase"}.isdisjoint(parse_promql(probe.query).functions)
+        has_total = any(not part for _, part in list_request_counters(probe.query, lambda _: False))
+        return probe.at_most is not None and has_rate and not has_total
+
+    @cached_property
+    def _counters(self) -> list[str]:
+        probe = self.symptom.probe
+        # As a divisor, every counter of `traffic` counts all requests.
+        return sorted(set(self._iter_counters(f"1 / ({probe.traffic})" if probe.traffic else probe.query)))
 
     def _iter_request_rates(self, period: timedelta, now: datetime) -> Iterator[tuple[float, float]]:
         """Yield the rate while the symptom showed, and the rate in the last period."""
@@ -77,7 +127,7 @@ class TrafficReader:
             usual_rate = max(self._read_total(traffic, at) for at in (range_start, self.seen_at))
             yield usual_rate, self._read_total(traffic, now)
         else:
-            for counter in self._iter_counters(symptom.probe.query):
+            for counter in self._counters:
                 yield (
                     self._read_rate(counter, _USUAL_PERIOD, self.seen_at),
                     self._read_rate(counter, period, now),
@@ -101,14 +151,17 @@ class TrafficReader:
         return read_log_page(self.tool_runner.call_tool, self.symptom.probe, start, end).get_int("total") or 0
 
     def _read_rate(self, selector: str, duration: timedelta, at: datetime) -> float:
-        # A minute may hold only one scrape. But the last rate of a pod that is gone must not count for long.
-        rate = f"rate({selector}[{duration.total_seconds():.0f}s]) or irate({selector}[5m]) and {selector}"
-        return self._read_total(f"sum({rate})", at)
+        return self._read_total(_build_rate_query(selector, duration), at)
 
     def _read_total(self, query: str, at: datetime) -> float:
         return read_query_total(
             self.tool_runner.call_tool, self.symptom.probe, self.symptom.cluster, query, at
         )
+
+
+def _build_rate_query(selector: str, duration: timedelta) -> str:
+    # A minute may hold only one scrape. But the last rate of a pod that is gone must not count for long.
+    return f"sum(rate({selector}[{duration.total_seconds():.0f}s]) or irate({selector}[5m]) and {selector})"
 
 
 def _compute_query_range(query: str) -> timedelta:

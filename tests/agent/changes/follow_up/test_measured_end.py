@@ -71,10 +71,11 @@ def make_pods_ready(cluster, *seconds):
     return cluster
 
 
-def write_log(cluster, *, bad_until, first=-200, last=600):
+def write_log(cluster, *, bad_until, first=-200, last=600, pause=()):
     lines = [
         (compute_age(second / 60), f"order {'failed' if second < bad_until and second % 4 else 'paid'}")
         for second in range(first, last, 2)
+        if second not in pause
     ]
     present_age = compute_age((datetime.now(UTC) - choose_start_time()) / timedelta(minutes=1))
     lines += [(present_age - second / 60, "order paid") for second in range(-50, 300, 10)]
@@ -207,6 +208,16 @@ def test_a_symptom_that_ended_between_its_last_check_and_the_write_is_dated_so(o
     change = judge_fix(thread, (0, 70, 100, 130), EDIT_SETTINGS)
     assert change.follow_up.stage == "gone"
     assert "before this change was made" in get_last_text(change)
+
+
+@pytest.mark.parametrize("pause_end", [50, 200])
+def test_a_pause_in_the_log_dates_no_end_if_failures_follow_it(open_thread, pause_end):
+    cluster = write_log(build_shop(), bad_until=pause_end + 10, pause=range(10, pause_end))
+    thread = open_thread(cluster, has_metrics=False)
+    thread.symptom = build_log_symptom()
+    change = judge_fix(thread, (pause_end + 20, pause_end + 100, pause_end + 150))
+    assert change.follow_up.stage == "gone"
+    assert change.follow_up.symptom_ended_at >= convert_to_time(pause_end + 8)
 
 
 def test_a_share_of_log_lines_gets_no_verdict_from_a_trickle(open_thread):

@@ -107,7 +107,7 @@ def test_a_number_that_fell_with_its_requests_dates_no_end(open_thread, pause_en
     thread = open_course(open_thread, ({}, {-900: 670, 30: 0}))
     thread.shop.request_rates = {-9000: 100, 30: 0, pause_end: 100}
     thread.traffic = "request_rate"
-    change = judge_restart(thread, (5, 1560, 1700))
+    change = judge_restart(thread, (5, 1560, 1700, 1820))
     assert change.follow_up.stage == "gone"
     assert "It ended by" in get_last_text(change)
     assert change.follow_up.symptom_ended_at >= convert_to_time(pause_end)

@@ -1,0 +1,168 @@
+"""A pause of the requests is no end of their failures. Times are seconds after the write."""
+
+from __future__ import annotations
+
+import random
+import re
+from dataclasses import dataclass, replace
+from datetime import timedelta
+from math import inf
+
+import pytest
+
+from interlock.agent.changes.follow_up.outcome import SymptomTimeouts
+from interlock.agent.changes.follow_up.symptom import SymptomObservation
+from interlock.agent.changes.follow_up.symptom_reader import SymptomReader
+from interlock.approvals.record.follow_ups import Progress, SymptomToEnd
+from interlock.approvals.record.symptoms import MeasuredSymptom, SymptomProbe, SymptomSample
+from interlock.core.identity import Principal
+from tests.fakes.changing import ANA
+from tests.support.fix_threads import RESTART, build_cluster, open_thread
+from tests.support.follow_ups import list_stages
+from tests.support.measured_fixes import Shop, build_series_reply
+from tests.support.verdict_courses import convert_to_time, judge_restart
+
+pytestmark = pytest.mark.system
+
+__all__ = ["open_thread"]
+
+SEEDS = range(12)
+FAILING_SHARE = 0.8
+FAILURES = 'sum(rate(calls_total{{namespace="shop",code="500"}}[{}s]))'
+CALLS = 'sum(rate(calls_total{{namespace="shop"}}[{}s]))'
+
+
+@dataclass(frozen=True)
+class CallCourse:
+    """Scrapes a counter of one call a second. No call arrives in the pause, and most fail until the fix."""
+
+    scrape_interval: int = 15
+    scrape_phase: int = 0
+    query_range: int = 60
+    is_ratio: bool = False
+    traffic: str = ""
+    bound: float = 0.05
+    pause_start: int = 0
+    pause_end: int = 0
+    fixed_at: float = inf
+
+    def count_calls(self, second):
+        return second - max(0, min(second, self.pause_end) - self.pause_start)
+
+    def compute_rate(self, second, duration, until=inf):
+        """Return the slope between the first and the last scrape of the range, which holds at least two."""
+        last = second - (second - self.scrape_phase) % self.scrape_interval
+        first = last - max(duration // self.scrape_interval - 1, 1) * self.scrape_interval
+        return (self.count_calls(min(last, until)) - self.count_calls(min(first, until))) / (last - first)
+
+    def evaluate_query(self, query, timestamp):
+        if "up{" in query:
+            return None
+        second = timestamp - convert_to_time(0).timestamp()
+        duration = int(re.search(r"\[(\d+)s]", query)[1])
+        call_rate = self.compute_rate(second, duration)
+        if "500" not in query:
+            return call_rate
+        failure_rate = FAILING_SHARE * self.compute_rate(second, duration, until=self.fixed_at)
+        return failure_rate / max(call_rate, 0.001) if "/" in query else failure_rate
+
+    def build_symptom(self):
+        query = FAILURES.format(self.query_range)
+        if self.is_ratio:
+            query += f" / clamp_min({CALLS.format(self.query_range)}, 0.001)"
+        probe = SymptomProbe(title="failed calls", query=query, traffic=self.traffic, at_most=self.bound)
+        baseline = SymptomSample(at=convert_to_time(-120), value=FAILING_SHARE)
+        measured = MeasuredSymptom(probe=probe, cluster="toy", window_seconds=60, baseline=baseline)
+        return SymptomToEnd(measured=measured)
+
+
+@dataclass
+class PausingShop(Shop):
+    course: CallCourse = CallCourse()
+
+    def answer_query(self, request):
+        fields = request.query | request.form
+        query = fields.get("query")
+        series = [({}, lambda at: self.course.evaluate_query(query, at))] if query else []
+        now = min(float(fields.get("time", "inf")), self.clock.now.timestamp())
+        return build_series_reply(request, series, now)
+
+
+def draw_course(seed):
+    rng = random.Random(seed)
+    query_range = (60, 300)[seed % 2]
+    pause_start = rng.randrange(-90, 90)
+    return CallCourse(
+        scrape_interval=rng.choice([15, 30, 60]),
+        scrape_phase=rng.randrange(60),
+        query_range=query_range,
+        is_ratio=seed % 3 == 2,
+        traffic=rng.choice(["", "", CALLS.format(60), CALLS.format(300)]),
+        bound=rng.choice([0.05, 0.2, 0.5]),
+        pause_start=pause_start,
+        pause_end=pause_start + rng.randrange(20, query_range + 140),
+    )
+
+
+@pytest.fixture
+def thread(open_thread):
+    thread = open_thread(build_cluster(), shop=PausingShop())
+    thread.shop.clock = thread.clock
+    return thread
+
+
+@pytest.fixture
+def build_reader(thread):
+    change = thread.read(thread.request(RESTART))
+
+    def build_course_reader(course, second):
+        thread.shop.course = course
+        return SymptomReader(
+            thread.runtime.calls(Principal(ANA), ""),
+            change,
+            Progress(),
+            course.build_symptom(),
+            timeouts=SymptomTimeouts(grace_period=timedelta(minutes=20), watch_period=timedelta(minutes=10)),
+            written_at=convert_to_time(0),
+            deadline=convert_to_time(1200),
+            now=convert_to_time(second),
+        )
+
+    return build_course_reader
+
+
+def test_requests_that_fail_whenever_they_arrive_show_no_recovery(build_reader):
+    for course in map(draw_course, SEEDS):
+        # Every verdict `gone` needs a recovery, and a later check finds each one that an earlier check found.
+        reader = build_reader(course, course.pause_end + 400)
+        assert reader.series.recovery is None, course
+
+
+def test_no_end_is_dated_before_the_last_failed_request(build_reader):
+    for seed in SEEDS:
+        course = draw_course(seed)
+        course = replace(course, fixed_at=course.pause_end + random.Random(seed).randrange(5, 40))
+        reader = build_reader(course, max(course.fixed_at, 0) + course.query_range + 150)
+        assert reader.series.recovery, course
+        assert reader.end.at >= convert_to_time(course.fixed_at), course
+
+
+def test_a_short_pause_delays_the_end_of_a_real_fix_by_no_more_than_its_length(build_reader):
+    for seed in SEEDS:
+        rng = random.Random(seed)
+        course = draw_course(seed)
+        pause_start = rng.randrange(course.query_range + 60)
+        pause_length = rng.choice([0, 20, 50])
+        course = replace(course, fixed_at=20, pause_start=pause_start, pause_end=pause_start + pause_length)
+        healthy_second = course.fixed_at + max(course.query_range, 2 * course.scrape_interval)
+        reader = build_reader(course, healthy_second + 65 + pause_length)
+        assert reader.confirm_by_series(SymptomObservation("gone")).state == "gone", course
+
+
+@pytest.mark.parametrize(("fixed_at", "stage"), [(inf, "not_helped"), (100, "gone")])
+def test_the_requests_after_a_pause_decide_the_verdict(thread, fixed_at, stage):
+    thread.shop.course = CallCourse(query_range=300, bound=0.3, pause_end=240, fixed_at=fixed_at)
+    thread.clock.now = convert_to_time(-120)
+    thread.symptom = thread.shop.course.build_symptom()
+    change = judge_restart(thread, (0, 270, 320, 370, 700))
+    assert list_stages(change) == ["applied", stage]
