@@ -12,6 +12,7 @@ from tests.approvals.tasks.gate import MutatingDryRuns, TaskGate, build_apply, b
 from tests.support.gate.machine_stores import on_sqlite
 
 NAMESPACE = build_step("create-object", "", kind="Namespace", name="office", fields={"metadata": {}})
+READY = {"phase": "Running", "conditions": [{"type": "Ready", "status": "True"}]}
 
 
 class LateDryRuns(MutatingDryRuns):
@@ -127,7 +128,7 @@ def test_the_wait_lasts_its_whole_window_under_a_lease_that_is_renewed(gate):
     change = gate.approve_change(
         gate.request_apply(build_creation("a", "Pod", "shop", spec={"nodeName": "a"}))
     )
-    gate.board.landed = lambda key: gate.board.objects[key].update(status={"phase": "Succeeded"})
+    gate.board.landed = lambda key: gate.board.objects[key].update(status=READY)
     window = timedelta(seconds=30)
     executor = gate.another(stable_for=window, verify_within=window, stop=PassingTime())
     assert executor.execute_change(change.id) == "SUCCEEDED"
