@@ -94,9 +94,9 @@ from interlock.approvals.record.changes import (
     list_shown_namespaces,
 )
 from interlock.approvals.record.end_links import list_keepers
+from interlock.approvals.record.later_writes import find_restored_undo
 from interlock.approvals.record.prediction import Prediction
 from interlock.approvals.record.undo_links import (
-    find_restored_undo,
     find_undone_change,
     is_undo_of,
     load_bound_undo_request,

@@ -1,7 +1,7 @@
 """Finds what Interlock has written to the objects of a temporary change since that change was made.
 
 A write counts until it is taken back, so a later change and its return or undo cancel out.
-The result can refuse an undo, and can close a skipped return. It authorizes nothing.
+The result can refuse or widen an undo, and can close a skipped return. It authorizes nothing.
 """
 
 from __future__ import annotations
@@ -9,19 +9,20 @@ from __future__ import annotations
 from collections.abc import Collection, Iterator
 from contextlib import suppress
 from dataclasses import dataclass
+from itertools import product
 
 from sqlalchemy import Text, cast, or_, select
 
 from interlock.approvals.clusters.actions.end_change import END_ACTION, KEEP_ACTION
-from interlock.approvals.contract.model import Target
+from interlock.approvals.contract.model import Target, UndoRequest
 from interlock.approvals.gate.cancelled_fields import read_cancellations
 from interlock.approvals.gate.proposal import End, parse_stored_request
 from interlock.approvals.gate.returned_fields import is_within_path
 from interlock.approvals.gate.states import has_ended_without_write
 from interlock.approvals.gate.store import ChangeRow, ChangeStore
 from interlock.approvals.record.card import parse_stored_card
-from interlock.approvals.record.end_links import find_row, list_keepers
-from interlock.approvals.record.undo_links import list_undo_chain
+from interlock.approvals.record.end_links import find_origin, find_row, list_keepers
+from interlock.approvals.record.undo_links import list_undo_chain, parse_wider_undo
 from interlock.approvals.record.written_paths import list_written_back_paths, omit_differences
 from interlock.approvals.registry import find_action
 from interlock.approvals.sequences.arguments import APPLY_ACTION
@@ -57,6 +58,20 @@ def iter_later_writes(change_store: ChangeStore, origin: ChangeRow) -> Iterator[
         with suppress(*_UNREADABLE_ROW_ERRORS):
             yield _read_later_write(change_store, row, later_ids)
     yield from _iter_earlier_returns(change_store, origin, later_ids)
+
+
+def find_restored_undo(change_store: ChangeStore, row: ChangeRow) -> UndoRequest | None:
+    """Return the wider undo of a temporary change, if all later writes of its fields were taken back."""
+    wider_undo = parse_wider_undo(row)
+    if wider_undo is None:
+        return None
+    origin = find_origin(change_store, row)
+    later_fields = (field for write in iter_later_writes(change_store, origin) for field in write.fields)
+    is_overtaken = any(
+        is_within_field(field, later_field) or is_within_field(later_field, field)
+        for field, later_field in product(collect_card_fields(origin), later_fields)
+    )
+    return None if is_overtaken else wider_undo
 
 
 def collect_card_fields(row: ChangeRow, uncovering_origins: Collection[str] = ()) -> set[CardField]:

@@ -15,10 +15,11 @@ from interlock.approvals.record.end_links import (
     is_scheduled_return,
     list_keepers,
 )
+from interlock.approvals.record.later_writes import find_restored_undo
 from interlock.approvals.record.missed_returns import find_settling_change
 from interlock.approvals.record.relations import EarlierRequest
 from interlock.approvals.record.rerun_links import list_later_reruns, list_reruns
-from interlock.approvals.record.undo_links import find_restored_undo, is_undo_of, list_undo_chain
+from interlock.approvals.record.undo_links import is_undo_of, list_undo_chain
 from interlock.core.redaction import Redactor
 
 

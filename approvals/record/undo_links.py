@@ -111,18 +111,6 @@ def parse_wider_undo(row: ChangeRow) -> UndoRequest | None:
     return UndoRequest(undo.get_text("action"), undo.get_child("args").raw, undo.get_text("reason"))
 
 
-def find_restored_undo(change_store: ChangeStore, row: ChangeRow) -> UndoRequest | None:
-    """Return the wider undo of a temporary change, if each change that set its fields for good was undone."""
-    wider_undo = parse_wider_undo(row)
-    if not (wider_undo and row.ending and row.ending.cancelled_by):
-        return None
-    with suppress(*_INVALID_ROW_ERRORS):
-        lasting_rows = map(change_store.read_row, row.ending.cancelled_by)
-        if all(len(list_undo_chain(change_store, lasting_row)) % 2 for lasting_row in lasting_rows):
-            return wider_undo
-    return None
-
-
 def omit_copied_args(action: str, args: Mapping[str, JsonValue]) -> dict[str, JsonValue]:
     """Return the arguments without those that `request_change` reads itself."""
     copied_name = {"restore-version": "content", "run-task": "seen_target"}.get(action)

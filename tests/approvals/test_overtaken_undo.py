@@ -87,6 +87,16 @@ def test_an_undo_has_a_field_again_once_the_change_that_set_it_for_good_is_undon
     assert gate.reload(temporary).undone_by == undo.id
 
 
+def test_an_undo_leaves_a_field_that_was_set_for_good_a_second_time(gate):
+    temporary = gate.make_until(build_limits(min_replicas=3, max_replicas=70))
+    first_lasting = make_lasting(gate, build_limits(max_replicas=80))
+    gate.wait(seconds=1)
+    gate.run_change(gate.request_undo(first_lasting))
+    make_lasting(gate, build_limits(max_replicas=90))
+    gate.run_change(gate.request_undo(temporary))
+    assert read_limits(gate) == (2, 90)
+
+
 def test_a_change_that_ran_just_before_does_not_hinder_the_undo(gate):
     make_lasting(gate, build_scale("ranker", 3))
     assert gate.run_change(gate.request_undo(gate.make_until(SCALE_UP))).state == "SUCCEEDED"
