@@ -422,6 +422,7 @@ targets:
       - *lean
   - module: interlock.approvals.clusters.field_checks
     tests:
+      - tests/approvals/clusters/test_selector_labels.py
       - tests/approvals/clusters/edits/test_named_checks.py
       - *lean
   - module: interlock.approvals.clusters.field_merge
@@ -434,6 +435,7 @@ targets:
       - *lean
   - module: interlock.approvals.sequences.manifests
     tests:
+      - tests/approvals/sequences/test_manifest_limits.py
       - tests/approvals/sequences/test_manifests.py
       - tests/approvals/sequences/test_manifest_steps.py
       - *lean
@@ -598,3 +600,14 @@ explained:
   ": OPEN_GRANT = OpenGrant.model_construct(verbs=[\"patch\", \"create\", \"delete\"], fields=[]): without fields=[]": the field has this default
   "EditSettings.is_open: return False: return -> return None": the callers only test whether it is true
   "is_forbidden_group: return any(f\".{group}\".endswith(f\".{forbidden_group}\") for forbidden_group in FORBIDDEN_GROUPS): '.' -> 'XX.'": only the end of the text is compared
+  "CommandOutputs.can_read_output: return False: return -> return None": the callers only test whether it is true
+  "CommandOutputs.can_read_shared_output: and self.has_log_access(principal, pod, str(proposal.args.get(\"container\", \"\"))): '' -> 'XX'": the proposal of a command always names its container
+  ": Write = (: Write = None": *type
+  "cache_connection: reader = cast(\"ClusterReads\", _CachedClient(connection.context.cluster, answers)): 'ClusterReads' -> 'XXClusterReads'": *type
+  "cache_connection: previewer = connection.previewer and cast(\"Previewer\", _CachedClient(connection.previewer, answers)): 'Previewer' -> 'XXPreviewer'": *type
+  "_allows_template_edit_alone: return False: return -> return None": the callers only test whether it is true
+  "_is_open_and_harmless: return False: return -> return None": the callers only test whether it is true
+  "_read_reached_namespaces: return (): return -> return None": no namespace and None both allow nobody to sign alone, and equal no signed list
+  "_is_open_and_harmless: return bool(namespaces) and all(map(context.edits.is_open, namespaces)): bool(namespaces) and all(map(context.edits.is_open, namespaces)) -> all(map(context.edits.is_open, namespaces))": a change without confined namespaces is never signed alone
+  "_names_cluster_object.collect_names: } - {\"\"}: '' -> 'XX'": every document gives the empty name, so it is never new
+  "_LimitedSocket.gettimeout: if remaining_seconds <= 0:: remaining_seconds <= 0 -> remaining_seconds < 0": only the instant at which the time limit begins

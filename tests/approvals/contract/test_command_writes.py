@@ -12,7 +12,9 @@ from interlock.approvals.contract.command_writes import (
     RunCommand,
 )
 from interlock.approvals.contract.errors import NotSent, Stale
+from interlock.approvals.contract.model import Target, UndoRequest, WriteIntent
 from interlock.approvals.contract.writes import get_write_verb, send_cluster_write
+from interlock.approvals.gate.store import parse_write_intent, serialize_write_intent
 from tests.support.acting.senders import build_sender
 from tests.support.gate.action_cases import RecordingMutator
 from tests.support.gate.board import Board
@@ -72,6 +74,14 @@ def test_a_command_has_no_dry_run(mutator):
 
 def test_both_writes_have_the_verb_exec():
     assert get_write_verb(COMMAND) == get_write_verb(DEBUG_CONTAINER) == "exec"
+
+
+@pytest.mark.parametrize(
+    "verb", ["patch", "create", "delete", "evict", "silence", "expire", "pull-request", "steps", "exec"]
+)
+def test_an_intent_with_any_verb_is_read_back(verb):
+    intent = WriteIntent(Target("prod", "pods", "shop", "web"), STAMP, verb, "7", {}, UndoRequest(None))
+    assert parse_write_intent(serialize_write_intent(intent)) == intent
 
 
 def test_a_stream_keeps_its_start_counts_the_rest_and_shows_nothing_in_a_traceback():

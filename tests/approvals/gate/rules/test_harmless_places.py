@@ -63,6 +63,15 @@ def test_a_harm_an_unread_neighbour_or_a_closed_namespace_ends_signing_alone(gat
     assert not add_terms().confined_to
 
 
+def test_every_namespace_of_a_change_must_be_open(gate):
+    add_terms = prepare_terms(gate, NEW_KEY, not_production=[PLACE, PLACE | {"namespace": "office"}])
+    (write,) = gate.preview_request(NEW_KEY).writes
+    writes = (write, replace(write, namespace="office"))
+    assert not add_terms(writes=writes).confined_to
+    gate.set_edits(open=["prod/*"])
+    assert add_terms(writes=writes).confined_to == ("office", "shop")
+
+
 def test_many_declared_pods_or_a_new_name_of_a_cluster_wide_object_end_signing_alone(gate):
     add_terms = prepare_terms(gate, NEW_KEY)
 
