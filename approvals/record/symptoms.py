@@ -33,6 +33,11 @@ class SymptomProbe(StrictModel):
         description="with a query about requests: PromQL for the rate of all of them",
         exclude_if=lambda query: not query,
     )
+    needs_requests: bool | None = Field(
+        default=None,
+        description="false if the query counts what also happens without requests",
+        exclude_if=lambda needs_requests: needs_requests is None,
+    )
     queue: str = Field(default="", description="or the RabbitMQ queue or Kafka group whose backlog it is")
     source: str = Field(default="", description="the store or broker, if there are several")
     at_most: FiniteFloat | None = Field(

@@ -351,11 +351,15 @@ class ChangeFollower:
             )
             progress = add_sample(progress, measured, sampler, now)
             state = build_measured_state(self._runtime, measured.probe, progress, evidence, now)
-            has_ended = has_measured_symptom_ended(sampler, measured, progress, now)
             traffic = TrafficReader(
-                sampler, measured, {change.namespace} - {""}, seen_at=measured.baseline.at
+                sampler.call_tool,
+                measured,
+                {change.namespace} - {""},
+                seen_at=measured.baseline.at,
+                now=now,
             )
-            has_ended = has_ended and not traffic.describe_missing_traffic(since=now, now=now)
+            has_ended = has_measured_symptom_ended(sampler, traffic, progress, now)
+            has_ended = has_ended and not (symptom.measured and traffic.describe_uncounted_requests())
         tool_runner = self._build_requester_tool_runner(change)
         has_value = bool(progress.samples) and progress.samples[-1].at == now
         if symptom.measured is None:

@@ -5,7 +5,7 @@ Only a metric is read back so far. Any other number has the samples that were ta
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from datetime import datetime, timedelta
 from itertools import groupby
@@ -16,7 +16,6 @@ from interlock.agent.changes.follow_up.series import (
     list_worst_samples,
     query_range,
 )
-from interlock.agent.changes.follow_up.traffic import TrafficReader
 from interlock.approvals.record.symptoms import MeasuredSymptom, SymptomProbe, SymptomSample
 from interlock.core.errors import suppress_read_errors
 from interlock.core.evidence.model import Evidence
@@ -27,7 +26,7 @@ from interlock.tools.sources.metrics.report import MetricReport
 HISTORY_DURATION = timedelta(hours=6)
 _STEP = timedelta(seconds=15)
 _MAX_COUNTED_ENDS = 10
-"""Each end costs reads of its requests."""
+"""Each end in a log costs reads of its requests."""
 _UNREAD_TEXT = "I could not read whether it had ended before."
 
 
@@ -40,7 +39,9 @@ class SymptomHistory:
     evidence: Evidence | None = None
     is_unread: bool = False
 
-    def describe_earlier_ends(self, before: datetime, traffic: TrafficReader) -> str:
+    def describe_earlier_ends(
+        self, before: datetime, had_requests: Callable[[datetime, datetime], bool]
+    ) -> str:
         """Say how often the symptom had ended and come back before a moment, or return ''."""
         if self.is_unread:
             return _UNREAD_TEXT
@@ -55,9 +56,7 @@ class SymptomHistory:
             return ""
         since = pauses[-_MAX_COUNTED_ENDS][0] if len(pauses) > _MAX_COUNTED_ENDS else samples[0].at
         with suppress_read_errors():
-            end_times = [
-                start for start, end in pauses if start >= since and _had_requests(traffic, start, end)
-            ]
+            end_times = [start for start, end in pauses if start >= since and had_requests(start, end)]
             return _format_end_times(end_times, since=since, now=before)
         return _UNREAD_TEXT
 
@@ -74,11 +73,6 @@ class SymptomHistory:
 
     def _is_healthy(self, sample: SymptomSample) -> bool:
         return not self.probe.compute_excess(sample.value)
-
-
-def _had_requests(traffic: TrafficReader, start: datetime, end: datetime) -> bool:
-    """Read the first half of a pause, because requests return before their errors show."""
-    return traffic.has_enough_requests(since=start, now=start + max((end - start) / 2, SETTLING_TIME))
 
 
 def _format_end_times(end_times: Sequence[datetime], *, since: datetime, now: datetime) -> str:

@@ -21,7 +21,7 @@ from interlock.tools.sources.metrics.units import Unit, format_metric_value
 from interlock.tools.sources.shared.digest import ServerReport
 
 _LOG_WINDOWS_SECONDS = (60, 180, 600)
-_MIN_TELLING_LINES = 5
+MIN_TELLING_FAILURES = 5
 """A window that should hold five failures holds none by chance in fewer than one of a hundred checks."""
 _MAX_LOG_LINES = 500
 _MAX_LOG_PAGES = 10
@@ -223,6 +223,6 @@ def _read_logs(probe: SymptomProbe, window_seconds: int, call_tool: ToolCaller) 
     return Reading(
         counted_lines / len(lines),
         evidence,
-        is_sparse=bad_lines < _MIN_TELLING_LINES,
+        is_sparse=bad_lines < MIN_TELLING_FAILURES,
         attempt_count=page.get_int("total") or 0,
     )

@@ -14,12 +14,14 @@ from interlock.agent.access.visibility.restricted_text import can_all_askers_see
 from interlock.agent.answers.stored import parse_stored_answer
 from interlock.agent.changes.follow_up.measurement import describe_value
 from interlock.agent.changes.follow_up.report import ReportServices
-from interlock.agent.changes.follow_up.series import has_series_recovered
+from interlock.agent.changes.follow_up.series import read_series_since
+from interlock.agent.changes.follow_up.traffic import TrafficReader
 from interlock.approvals.record.changes import Change
 from interlock.approvals.record.follow_ups import FollowUpStore, PresentState, Progress
-from interlock.approvals.record.symptoms import MeasuredSymptom, SymptomProbe
+from interlock.approvals.record.symptoms import SymptomProbe
 from interlock.core.clock import SystemClock
 from interlock.core.clusters.read_tracking import ObjectNames
+from interlock.core.errors import suppress_read_errors
 from interlock.core.evidence.model import Evidence
 from interlock.core.identity import Principal
 from interlock.tools.registry import ToolRunner
@@ -66,18 +68,27 @@ def build_measured_state(
 
 
 def has_measured_symptom_ended(
-    tool_runner: ToolRunner, symptom: MeasuredSymptom, progress: Progress, now: datetime
+    tool_runner: ToolRunner, traffic: TrafficReader, progress: Progress, now: datetime
 ) -> bool:
     """One healthy sample may be a dip or a vanished pod. The series, or else a second sample, must confirm it."""
+    symptom = traffic.symptom
     samples = progress.samples
     bad_times = [sample.at for sample in samples if symptom.probe.compute_excess(sample.value)]
     if not samples or samples[-1].at != now or now in bad_times:
         return False
+    seen_at = max(bad_times, default=symptom.baseline.at)
+    # A log's requests count from the last failure. A series has its own tally, and needs only the present rate.
+    if traffic.describe_missing_traffic(since=now if symptom.probe.query else seen_at, now=now):
+        return False
     if progress.present_state and progress.present_state.has_ended:
         return True
-    if symptom.probe.query:
-        return has_series_recovered(tool_runner, symptom, max(bad_times, default=symptom.baseline.at), now)
-    return len(samples) > 1 and samples[-2].at not in bad_times
+    if not symptom.probe.query:
+        return len(samples) > 1 and samples[-2].at not in bad_times
+    series = read_series_since(tool_runner, symptom, seen_at, now)
+    if series and series.is_healthy_at(now):
+        with suppress_read_errors():
+            return series.samples[-1].at not in traffic.read_request_gaps(series.evidence).early_times
+    return False
 
 
 def record_present_state(progress: Progress, state: PresentState | None) -> Progress:

@@ -37,18 +37,37 @@ _SAMPLES_PER_MINUTE = SETTLING_TIME // _STEP
 
 
 @dataclass(frozen=True)
-class SymptomSeries:
-    """The worst value at each time, oldest first. `baseline` is the value at which the symptom was first measured.
+class RequestGaps:
+    """The times of healthy values that prove no end.
 
-    At `idle_times`, missing requests explain the healthy value. They neither add to a healthy stretch nor end it.
+    At `idle_times`, missing requests explain the value. They neither add to a healthy stretch nor end it.
+    At `early_times`, too few requests have arrived since the symptom last showed.
     """
+
+    idle_times: frozenset[datetime] = frozenset()
+    early_times: frozenset[datetime] = frozenset()
+
+    def __or__(self, other: RequestGaps) -> RequestGaps:
+        return RequestGaps(self.idle_times | other.idle_times, self.early_times | other.early_times)
+
+    def shows_end(self, samples: Sequence[SymptomSample], start: datetime, end: datetime) -> bool:
+        """Return whether a healthy stretch had requests for a minute, and enough of them."""
+        times = [sample.at for sample in samples if start <= sample.at <= end]
+        idle_steps = (at - previous_at for previous_at, at in pairwise(times) if at in self.idle_times)
+        busy_time = end - start - sum(idle_steps, timedelta())
+        return busy_time >= SETTLING_TIME and not self.early_times.issuperset(times)
+
+
+@dataclass(frozen=True)
+class SymptomSeries:
+    """The worst value at each time, oldest first. `baseline` is the value at which the symptom was first measured."""
 
     probe: SymptomProbe
     samples: Sequence[SymptomSample]
     written_at: datetime
     baseline: SymptomSample
     evidence: Evidence
-    idle_times: frozenset[datetime] = frozenset()
+    request_gaps: RequestGaps = RequestGaps()
 
     def find_sample(self, moment: datetime) -> SymptomSample | None:
         """Return the last sample of the minute up to a moment."""
@@ -68,7 +87,7 @@ class SymptomSeries:
     def recovery(self) -> SymptomSample | None:
         """The first sample of the first healthy minute that reaches beyond the write."""
         for first, last in self._healthy_runs:
-            if self._measure_busy_time(max(first.at, self.written_at), last.at) >= SETTLING_TIME:
+            if self.request_gaps.shows_end(self.samples, max(first.at, self.written_at), last.at):
                 return first
         return None
 
@@ -76,7 +95,7 @@ class SymptomSeries:
     def present_recovery(self) -> SymptomSample | None:
         """The first sample of the healthy stretch that goes on now, if it has lasted for a minute."""
         for first, last in self._healthy_runs[-1:]:
-            if last == self.samples[-1] and self._measure_busy_time(first.at, last.at) >= SETTLING_TIME:
+            if last == self.samples[-1] and self.request_gaps.shows_end(self.samples, first.at, last.at):
                 return first
         return None
 
@@ -107,10 +126,7 @@ class SymptomSeries:
         if not self.samples:
             return SymptomObservation("unread", f"{title} has no series")
         if self.recovery is None:
-            period = "a minute with enough requests" if self.idle_times else "a minute"
-            return SymptomObservation(
-                "unread", f"{title} has been healthy for less than {period}", is_early=True
-            )
+            return SymptomObservation("unread", self._describe_missing_recovery(), is_early=True)
         watch_start = min(self.recovery.at, deadline)
         watch_end = self.recovery.at + SETTLING_TIME + timeouts.watch_period
         watched_samples = [sample for sample in self.samples if watch_start <= sample.at <= watch_end]
@@ -152,6 +168,12 @@ class SymptomSeries:
             course = f"{value_before} before"
         return f"{self.probe.title}: {course} ({describe_bound(self.probe)})"
 
+    def _describe_missing_recovery(self) -> str:
+        title = f"“{self.probe.title}”"
+        if self.request_gaps.idle_times or self.samples[-1].at in self.request_gaps.early_times:
+            return f"too few requests have arrived without {title} to show an end"
+        return f"{title} has been healthy for less than a minute"
+
     @cached_property
     def _full_excess(self) -> float:
         """How bad the symptom was at the write. If it did not show then, how bad it was at first."""
@@ -187,13 +209,10 @@ class SymptomSeries:
                 first = None
                 continue
             if first is None or sample.at - last_by_first[first].at > MAX_HEALTHY_GAP:
-                first = None if sample.at in self.idle_times else sample
+                first = None if sample.at in self.request_gaps.idle_times else sample
             if first:
                 last_by_first[first] = sample
         return list(last_by_first.items())
-
-    def _measure_busy_time(self, start: datetime, end: datetime) -> timedelta:
-        return end - start - _STEP * sum(start < at <= end for at in self.idle_times)
 
     def _compute_excess(self, sample: SymptomSample) -> float:
         return self.probe.compute_excess(sample.value)
@@ -234,13 +253,12 @@ def query_range(
     return None
 
 
-def has_series_recovered(
+def read_series_since(
     tool_runner: ToolRunner, symptom: MeasuredSymptom, seen_at: datetime, now: datetime
-) -> bool:
-    """Return whether the series that showed the symptom at `seen_at` are still there, and healthy."""
+) -> SymptomSeries | None:
+    """Read the series that showed the symptom at `seen_at`, on a grid that ends now."""
     grid_start = now - ceil((now - seen_at) / _STEP) * _STEP
-    series = read_series(tool_runner, symptom, grid_start, now)
-    return series is not None and series.is_healthy_at(now)
+    return read_series(tool_runner, symptom, grid_start, now)
 
 
 def is_replica_label(name: str) -> bool:

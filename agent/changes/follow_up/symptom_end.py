@@ -8,9 +8,12 @@ from __future__ import annotations
 from collections.abc import Collection, Sequence
 from dataclasses import dataclass
 from datetime import datetime, timedelta
+from itertools import pairwise
+from math import ceil
 
-from interlock.agent.changes.follow_up.measurement import search_probe_lines
+from interlock.agent.changes.follow_up.measurement import MIN_TELLING_FAILURES, search_probe_lines
 from interlock.agent.changes.follow_up.presence import get_last_seen_time
+from interlock.agent.changes.follow_up.request_course import compute_failing_share
 from interlock.agent.changes.follow_up.series import MAX_HEALTHY_GAP, SETTLING_TIME
 from interlock.agent.changes.follow_up.side_effects import POD_FAILURES, list_workload_pods, read_object
 from interlock.agent.changes.follow_up.symptom import list_symptom_objects
@@ -68,6 +71,10 @@ def measure_symptom_end(
             clean_at = next((sample.at for sample in progress.samples if sample.at > seen_at), clean_at)
             if measured.probe.lines:
                 end = _find_end_in_log(tool_runner, measured, written_at, seen_at=seen_at, clean_at=clean_at)
+            if measured.probe.among:
+                ended_at = min(end.at, clean_at) if end else clean_at
+                if resumed_at := _find_end_of_silence(tool_runner, measured, ended_at, now):
+                    return SymptomEnd(resumed_at, is_exact=False)
         else:
             end_times = (
                 [progress.last_logged] if progress.last_logged and progress.last_logged > seen_at else []
@@ -101,6 +108,22 @@ def _find_end_in_log(
     if ended_at < seen_at - window:
         return None  # A later sample saw lines that are gone now.
     return SymptomEnd(ended_at)
+
+
+def _find_end_of_silence(
+    tool_runner: ToolRunner, symptom: MeasuredSymptom, ended_at: datetime, now: datetime
+) -> datetime | None:
+    """Return when lines resumed, if the log fell silent before it had enough good ones to show an end."""
+    telling_count = ceil(MIN_TELLING_FAILURES / compute_failing_share(symptom))
+    window = timedelta(seconds=symptom.window_seconds)
+    # Of a loud log, a read until now would keep only the newest lines.
+    lines = search_probe_lines(tool_runner.call_tool, symptom.probe, ended_at, min(ended_at + window, now))
+    if len(lines) < telling_count:
+        lines = search_probe_lines(tool_runner.call_tool, symptom.probe, ended_at, now)
+    usual_gap = timedelta(minutes=1 / symptom.attempts_per_minute) if symptom.attempts_per_minute else window
+    max_gap = max(MAX_HEALTHY_GAP, usual_gap * MIN_TELLING_FAILURES)
+    times = [ended_at, *(at for at, _ in lines[:telling_count])]
+    return max((at for previous_at, at in pairwise(times) if at - previous_at > max_gap), default=None)
 
 
 def _find_healthy_start(

@@ -13,7 +13,7 @@ from typing import TYPE_CHECKING
 from interlock.agent.changes.follow_up.history import SymptomHistory, read_history
 from interlock.agent.changes.follow_up.made_changes import list_targets
 from interlock.agent.changes.follow_up.presence import get_last_seen_time
-from interlock.agent.changes.follow_up.series import SETTLING_TIME, SymptomSeries, read_series
+from interlock.agent.changes.follow_up.series import SETTLING_TIME, RequestGaps, SymptomSeries, read_series
 from interlock.agent.changes.follow_up.symptom import SymptomObservation, list_symptom_objects
 from interlock.agent.changes.follow_up.symptom_end import SymptomEnd, date_recovery, measure_symptom_end
 from interlock.agent.changes.follow_up.traffic import TrafficReader
@@ -63,7 +63,7 @@ class SymptomReader:
             return None
         if series := read_series(self.tool_runner, self.measured, self.written_at, self.now):
             with suppress_read_errors():
-                return replace(series, idle_times=self.traffic.read_idle_times(series.evidence))
+                return replace(series, request_gaps=self.traffic.read_request_gaps(series.evidence))
         return None
 
     @cached_property
@@ -82,7 +82,13 @@ class SymptomReader:
             return None
         seen_at = get_last_seen_time(self.progress, self.symptom) or self.measured.baseline.at
         names = {self.namespace, *(ref.name for ref in self.objects)} - {""}
-        return TrafficReader(self.tool_runner, self.measured, names, seen_at=min(seen_at, self.written_at))
+        return TrafficReader(
+            self.tool_runner.call_tool,
+            self.measured,
+            names,
+            seen_at=min(seen_at, self.written_at),
+            now=self.now,
+        )
 
     @cached_property
     def end(self) -> SymptomEnd:
@@ -93,11 +99,11 @@ class SymptomReader:
                 self.tool_runner, self.symptom, self.progress, self.written_at, self.now
             )
         probe = self.series.probe
-        end = date_recovery(probe, self.series.samples, recovery, self.series.idle_times)
+        end = date_recovery(probe, self.series.samples, recovery, self.series.request_gaps.idle_times)
         # A symptom that ended long before the write shows its end only in the hours before.
-        if end.at == self.series.samples[0].at and self.traffic and self.history and self.history.evidence:
+        if end.at == self.series.samples[0].at and self.history and self.history.evidence:
             with suppress_read_errors():
-                idle_times = self.traffic.read_idle_times(self.history.evidence)
+                idle_times = self._history_request_gaps.idle_times
                 return date_recovery(probe, self.history.samples, recovery, idle_times)
         return end
 
@@ -109,9 +115,28 @@ class SymptomReader:
         return None if has_outlasted_alert else recovery
 
     def describe_earlier_ends(self, before: datetime) -> str:
-        if self.history is None or self.traffic is None:
-            return ""
-        return self.history.describe_earlier_ends(before, self.traffic)
+        return self.history.describe_earlier_ends(before, self._had_requests) if self.history else ""
+
+    def list_caveats(self) -> list[str]:
+        """Nobody has said whether an alert's count needs requests, so its diagnosis decides, with a warning."""
+        if self.traffic and self.traffic.describe_uncounted_requests():
+            return ["I could not count requests for its alert."]
+        return []
+
+    def _had_requests(self, start: datetime, end: datetime) -> bool:
+        if self.traffic is None or self.traffic.describe_uncounted_requests():
+            return False
+        if self.series and self.history:
+            return self._history_request_gaps.shows_end(self.history.samples, start, end)
+        return self.traffic.had_enough_lines(start, end)
+
+    @cached_property
+    def _history_request_gaps(self) -> RequestGaps:
+        """Raises an InterlockError if the requests cannot be read."""
+        gaps = self.series.request_gaps if self.series else RequestGaps()
+        if self.traffic and self.history and self.history.evidence:
+            gaps |= self.traffic.read_request_gaps(self.history.evidence)
+        return gaps
 
     def confirm_by_series(self, observation: SymptomObservation) -> SymptomObservation:
         """Correct a check that finds no symptom by what its series and its traffic show since the write."""
@@ -123,6 +148,8 @@ class SymptomReader:
         is_watched = self.progress.stage == "gone"
         ended_at = (self.progress.symptom_ended_at if is_watched else None) or self.end.at
         reason = self.traffic.describe_missing_traffic(since=ended_at, now=self.now)
+        if self.symptom.measured:
+            reason = reason or self.traffic.describe_uncounted_requests()
         return SymptomObservation("unread", reason) if reason else observation
 
     def _confirm_by_course(self, observation: SymptomObservation) -> SymptomObservation:
@@ -149,4 +176,6 @@ class SymptomReader:
     def has_recovered_in_time(self) -> bool:
         """Return whether the series of a measured symptom shows a healthy minute that began by the deadline."""
         recovery = self.series.recovery if self.series and self.symptom.measured else None
-        return recovery is not None and recovery.at <= self.deadline
+        if recovery is None or recovery.at > self.deadline:
+            return False
+        return not (self.traffic and self.traffic.describe_uncounted_requests())

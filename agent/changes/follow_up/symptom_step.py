@@ -172,7 +172,7 @@ class SymptomStep:
             return new_progress
         if new_progress.gone_at != progress.gone_at:
             near_changes = self._build_change_finder(reader).find_changes_near_end()
-            return add_end_report(new_progress, reader, near_changes, *caveats)
+            return add_end_report(new_progress, reader, near_changes, *caveats, *reader.list_caveats())
         return add_earlier_ends(new_progress, reader)
 
     def _check_workloads(self) -> list[SymptomObservation]:

@@ -1,6 +1,6 @@
 """Counts the requests behind a symptom, and notices a number that is healthy only because they are missing.
 
-A healthy value counts only if enough requests arrived in its range to show the symptom.
+`request_course.py` has the rule for how many are enough.
 The requests are the attempts in a log, the probe's `traffic`, or the query's own counters with all their outcomes.
 """
 
@@ -12,17 +12,29 @@ from datetime import datetime, timedelta
 from functools import cached_property
 from statistics import median
 
-from interlock.agent.changes.follow_up.measurement import read_log_page, read_query_course, read_query_total
-from interlock.agent.changes.follow_up.series import SETTLING_TIME, list_worst_samples
-from interlock.approvals.record.symptoms import MeasuredSymptom, SymptomSample
+from interlock.agent.changes.follow_up.measurement import (
+    MIN_TELLING_FAILURES,
+    read_log_page,
+    read_query_course,
+    read_query_total,
+    search_probe_lines,
+)
+from interlock.agent.changes.follow_up.request_course import (
+    MIN_REMAINING_SHARE,
+    RequestCourse,
+    compute_failing_share,
+)
+from interlock.agent.changes.follow_up.series import SETTLING_TIME, RequestGaps, list_worst_samples
+from interlock.agent.investigation.calls import ToolCaller
+from interlock.approvals.record.symptoms import MeasuredSymptom
 from interlock.core.errors import suppress_read_errors
 from interlock.core.evidence.model import Evidence
-from interlock.tools.registry import ToolRunner
 from interlock.tools.sources.metrics.promql.counters import list_request_counters
 from interlock.tools.sources.metrics.promql.query import LabelMatcher, parse_promql
 from interlock.tools.sources.metrics.report import MetricReport
 
-_MIN_REMAINING_SHARE = 0.1
+_MIN_RATE_RATIO = 1.05
+"""Two reads of the present differ a little if a scrape comes between them."""
 _USUAL_PERIOD = timedelta(minutes=5)
 _LAST_BUCKET = LabelMatcher("le", "=", "+Inf")
 
@@ -31,44 +43,70 @@ _LAST_BUCKET = LabelMatcher("le", "=", "+Inf")
 class TrafficReader:
     """`names` are those of the symptom's namespace and objects. At `seen_at`, the symptom still showed."""
 
-    tool_runner: ToolRunner
+    call_tool: ToolCaller
     symptom: MeasuredSymptom
     names: Collection[str]
     seen_at: datetime
+    now: datetime
 
     def describe_missing_traffic(self, *, since: datetime, now: datetime) -> str:
         """Return '' if enough requests have arrived since a moment."""
+        title = f"“{self.symptom.probe.title}”"
         with suppress_read_errors():
-            if self.has_enough_requests(since=since, now=now):
-                return ""
-            return f"hardly any requests arrive, so “{self.symptom.probe.title}” shows nothing"
+            if not self._do_requests_continue(since, now):
+                return f"hardly any requests arrive, so {title} shows nothing"
+            if self.symptom.probe.among and not self._has_enough_lines(since, now):
+                return f"too few requests have arrived without {title} to show an end"
+            return ""
         return "the number of requests could not be read"
 
-    def has_enough_requests(self, *, since: datetime, now: datetime) -> bool:
-        """Raises an InterlockError if the requests cannot be read."""
-        rates = self._iter_request_rates(max(now - since, SETTLING_TIME), now)
-        return not any(after < before * _MIN_REMAINING_SHARE for before, after in rates)
+    def describe_uncounted_requests(self) -> str:
+        """Return '' unless the symptom is a count that may have fallen with requests that no counter shows."""
+        probe = self.symptom.probe
+        if probe.query and not probe.traffic and probe.needs_requests is not False and self._counts_failures:
+            with suppress_read_errors():
+                if self._counters:
+                    return ""
+            return f"“{probe.title}” fell, but its requests could not be counted"
+        return ""
 
-    def read_idle_times(self, evidence: Evidence) -> frozenset[datetime]:
-        """Return the times of a read series at which missing requests explain a healthy value.
+    def had_enough_lines(self, start: datetime, end: datetime) -> bool:
+        """Return whether a past stretch of a log had enough requests. Raises an InterlockError if unread."""
+        # Requests return before their errors show, so only the first half counts.
+        middle = start + max((end - start) / 2, SETTLING_TIME)
+        if not self.symptom.probe.among:
+            return True
+        return self._do_requests_continue(start, middle) and self._has_enough_lines(start, middle)
+
+    def read_request_gaps(self, evidence: Evidence) -> RequestGaps:
+        """Return the times of a read series at which too few requests lie behind a healthy value.
 
         Raises an InterlockError if the requests cannot be read.
         """
         probe = self.symptom.probe
         report = evidence.parse_data(MetricReport)
         samples = list_worst_samples(probe, report.series)
-        healthy_samples = [sample for sample in samples if not probe.compute_excess(sample.value)]
         bad_samples = [sample for sample in samples if probe.compute_excess(sample.value)]
-        usual_value = median(sample.value for sample in bad_samples or [self.symptom.baseline])
-        idle_times: set[datetime] = set()
-        for query in self._list_rate_queries() if healthy_samples else ():
-            rates = read_query_course(self.tool_runner.call_tool, probe, self.symptom.cluster, query, report)
-            bad_rates = [rates[sample.at] for sample in bad_samples if rates.get(sample.at)]
-            usual_rate = median(bad_rates) if bad_rates else self._read_total(query, self.seen_at)
-            for sample in healthy_samples if usual_rate else ():
-                if not self._could_show_symptom(sample, rates.get(sample.at, 0) / usual_rate, usual_value):
-                    idle_times.add(sample.at)
-        return frozenset(idle_times)
+        gaps = RequestGaps()
+        if len(bad_samples) == len(samples):
+            return gaps
+        # Later values may already be those of thinned traffic.
+        usual_samples = [sample for sample in bad_samples if sample.at <= self.seen_at] or bad_samples
+        usual_value = median(sample.value for sample in usual_samples or [self.symptom.baseline])
+        for query in self._list_rate_queries():
+            rates = read_query_course(self.call_tool, probe, self.symptom.cluster, query, report)
+            usual_rates = [rates[sample.at] for sample in usual_samples if rates.get(sample.at)]
+            usual_rate = median(usual_rates) if usual_rates else self._read_total(query, self.seen_at)
+            if usual_rate:
+                course = RequestCourse(
+                    rates,
+                    usual_rate=usual_rate,
+                    failing_share=self._read_failing_share(query),
+                    usual_count=usual_value if self._counts_failures else None,
+                    query_range=_compute_query_range(probe.query),
+                )
+                gaps |= course.find_gaps(probe, samples)
+        return gaps
 
     def describe_request_count(self, *, since: datetime, now: datetime) -> str:
         """Say how many requests have arrived since a moment. The count is a value of the source, for its readers alone."""
@@ -87,12 +125,32 @@ class TrafficReader:
             return "Requests were not counted."
         return "I could not count the requests."
 
-    def _could_show_symptom(self, sample: SymptomSample, request_share: float, usual_value: float) -> bool:
-        if request_share < _MIN_REMAINING_SHARE:
-            return False
-        # A count of failures falls with its requests, so it must also be lower for each request.
-        limit = max(self.symptom.probe.bound, usual_value / 2)
-        return not self._counts_failures or sample.value / request_share <= limit
+    def _do_requests_continue(self, since: datetime, now: datetime) -> bool:
+        rates = self._iter_request_rates(max(now - since, SETTLING_TIME), now)
+        return not any(after < before * MIN_REMAINING_SHARE for before, after in rates)
+
+    def _has_enough_lines(self, since: datetime, now: datetime) -> bool:
+        probe = self.symptom.probe
+        share = compute_failing_share(self.symptom)
+        window_start = now - timedelta(seconds=self.symptom.window_seconds)
+        # The last window is enough for a loud log, of which a longer read would be cut.
+        if self._count_attempts(window_start, now) * share >= MIN_TELLING_FAILURES:
+            return True
+        lines = search_probe_lines(self.call_tool, probe, min(since, window_start), now)
+        failure_count = sum(is_counted == (probe.at_least is None) for _, is_counted in lines)
+        return len(lines) * share - failure_count >= MIN_TELLING_FAILURES
+
+    def _read_failing_share(self, rate_query: str) -> float:
+        if not self._counts_failures:
+            return compute_failing_share(self.symptom)
+        query = self.symptom.probe.query
+        measured_at = self.symptom.baseline.at
+        failure_rate = sum(
+            self._read_rate(counter, _compute_query_range(query), measured_at)
+            for counter, _ in list_request_counters(_use_as_divisor(query), lambda _: False)
+        )
+        request_rate = self._read_total(rate_query, measured_at)
+        return failure_rate / request_rate if 0 < failure_rate < request_rate else 1
 
     def _list_rate_queries(self) -> list[str]:
         """The rates cover the range of the symptom's query, so that both see the same requests."""
@@ -111,8 +169,11 @@ class TrafficReader:
     @cached_property
     def _counters(self) -> list[str]:
         probe = self.symptom.probe
-        # As a divisor, every counter of `traffic` counts all requests.
-        return sorted(set(self._iter_counters(f"1 / ({probe.traffic})" if probe.traffic else probe.query)))
+        if probe.needs_requests is False and not probe.traffic:
+            return []
+        return sorted(
+            set(self._iter_counters(_use_as_divisor(probe.traffic) if probe.traffic else probe.query))
+        )
 
     def _iter_request_rates(self, period: timedelta, now: datetime) -> Iterator[tuple[float, float]]:
         """Yield the rate while the symptom showed, and the rate in the last period."""
@@ -134,13 +195,18 @@ class TrafficReader:
                 )
 
     def _iter_counters(self, query: str) -> Iterator[str]:
-        hour = timedelta(hours=1)
         for counter, part in list_request_counters(query, self._selects_place) if query else ():
-            # A counter of failures alone stops with them. It counts requests only if it had other outcomes too.
-            if not part or self._read_rate(counter, hour, self.seen_at) > self._read_rate(
-                part, hour, self.seen_at
-            ):
+            # A counter of failures alone stops with them. It counts requests only if it has other outcomes too.
+            if not part or self._has_other_outcomes(counter, part):
                 yield counter
+
+    def _has_other_outcomes(self, counter: str, part: str) -> bool:
+        hour = timedelta(hours=1)
+        if self._read_rate(counter, hour, self.seen_at) > self._read_rate(part, hour, self.seen_at):
+            return True
+        # After a long total outage, the first successes come with the fix.
+        part_rate = self._read_rate(part, _USUAL_PERIOD, self.now)
+        return self._read_rate(counter, _USUAL_PERIOD, self.now) > part_rate * _MIN_RATE_RATIO
 
     def _selects_place(self, matcher: LabelMatcher) -> bool:
         if any(name in matcher.value for name in self.names):
@@ -148,20 +214,24 @@ class TrafficReader:
         return self._read_total(f'count(up{{{matcher},{matcher.name}!=""}})', self.seen_at) > 0
 
     def _count_attempts(self, start: datetime, end: datetime) -> int:
-        return read_log_page(self.tool_runner.call_tool, self.symptom.probe, start, end).get_int("total") or 0
+        return read_log_page(self.call_tool, self.symptom.probe, start, end).get_int("total") or 0
 
     def _read_rate(self, selector: str, duration: timedelta, at: datetime) -> float:
         return self._read_total(_build_rate_query(selector, duration), at)
 
     def _read_total(self, query: str, at: datetime) -> float:
-        return read_query_total(
-            self.tool_runner.call_tool, self.symptom.probe, self.symptom.cluster, query, at
-        )
+        return read_query_total(self.call_tool, self.symptom.probe, self.symptom.cluster, query, at)
+
+
+def _use_as_divisor(query: str) -> str:
+    """In a divisor, `list_request_counters` returns every counter as it is written."""
+    return f"1 / ({query})"
 
 
 def _build_rate_query(selector: str, duration: timedelta) -> str:
-    # A minute may hold only one scrape. But the last rate of a pod that is gone must not count for long.
-    return f"sum(rate({selector}[{duration.total_seconds():.0f}s]) or irate({selector}[5m]) and {selector})"
+    # A minute may hold only one scrape. But a pod that is gone has none, also in a store without stale markers.
+    last_rate = f"irate({selector}[5m]) and count_over_time({selector}[1m])"
+    return f"sum(rate({selector}[{duration.total_seconds():.0f}s]) or {last_rate})"
 
 
 def _compute_query_range(query: str) -> timedelta:

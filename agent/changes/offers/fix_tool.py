@@ -14,10 +14,11 @@ from pydantic import Field, JsonValue
 
 from interlock.agent.answers.evidence_list import EvidenceList
 from interlock.agent.answers.offers import Offer
-from interlock.agent.changes.follow_up.measurement import describe_value, measure_baseline
+from interlock.agent.changes.follow_up.measurement import describe_value
 from interlock.agent.changes.offers.followed_runbook import resolve_followed_page
 from interlock.agent.changes.offers.open_requests import find_equal_request, needs_approval_of
 from interlock.agent.changes.offers.owners import GitOwnershipChecker, require_editable_in_git
+from interlock.agent.changes.offers.symptoms import measure_chosen_symptom
 from interlock.approvals.clusters.access_review import (
     NamespaceAccessReviewer,
     NoOpAccessReviewer,
@@ -167,7 +168,15 @@ class OfferFix(TypedTool[FixArgs, FixReport]):
         cluster = context.resolve_cluster_name(args.cluster)
         self._require_allowed_step_count(len(args.steps))
         report = self.check_steps(args.steps, cluster, context) if args.steps else FixReport()
-        measured = measure_baseline(args.symptom, cluster, context.call_tool) if args.symptom else None
+        measured = None
+        if args.symptom:
+            names = {
+                str(name)
+                for step in args.steps
+                for key in ("namespace", "name")
+                if (name := step.args.get(key))
+            }
+            measured = measure_chosen_symptom(args.symptom, cluster, names, context.call_tool)
         runbook = resolve_followed_page(args.runbook, context) if args.runbook else ""
         purpose = {"reason": args.reason, "measured": measured, "runbook": runbook, "is_fix": args.is_fix}
         report = report.model_copy(update=purpose)

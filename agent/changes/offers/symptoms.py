@@ -1,17 +1,38 @@
-"""Measures the harm that a comparison found, so that the follow-up can tell whether an offered fix ended it."""
+"""Measures the symptom of an offered fix, so that the follow-up can tell whether it ended."""
 
 from __future__ import annotations
 
 import re
+from collections.abc import Collection
 
 from interlock.agent.changes.follow_up.measurement import measure_baseline
+from interlock.agent.changes.follow_up.traffic import TrafficReader
+from interlock.agent.investigation.calls import ToolCaller
 from interlock.approvals.record.symptoms import MeasuredSymptom, SymptomProbe
-from interlock.core.errors import suppress_read_errors
+from interlock.core.errors import BadInput, suppress_read_errors
 from interlock.tools.analysis.compare.headline import describe_difference_kind
 from interlock.tools.analysis.compare.model import Difference
 from interlock.tools.registry import ToolRunner
 
 _TOLERATED_PART_OF_RISE = 0.1
+
+
+def measure_chosen_symptom(
+    probe: SymptomProbe, cluster: str, names: Collection[str], call_tool: ToolCaller
+) -> MeasuredSymptom:
+    """Measure a model's probe. `names` are those of the fix's namespaces and objects.
+
+    Raises BadInput for a count whose requests no counter shows, until the model has said whether it needs any.
+    """
+    symptom = measure_baseline(probe, cluster, call_tool)
+    measured_at = symptom.baseline.at
+    traffic = TrafficReader(call_tool, symptom, names, seen_at=measured_at, now=measured_at)
+    if probe.needs_requests is None and traffic.describe_uncounted_requests():
+        raise BadInput(
+            "this count also falls if requests stop, and I find no counter of them",
+            hint="add traffic; or set needs_requests to false, as for restarts, or to true if nothing counts them",
+        )
+    return symptom
 
 
 def measure_difference(

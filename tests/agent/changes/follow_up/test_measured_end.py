@@ -220,6 +220,24 @@ def test_a_pause_in_the_log_dates_no_end_if_failures_follow_it(open_thread, paus
     assert change.follow_up.symptom_ended_at >= convert_to_time(pause_end + 8)
 
 
+def test_a_good_line_before_a_silence_dates_no_end(open_thread):
+    cluster = write_log(build_shop(), bad_until=8, pause=range(10, 200))
+    thread = open_thread(cluster, has_metrics=False)
+    thread.symptom = build_log_symptom()
+    change = judge_fix(thread, (70, 260, 290))
+    assert f"It ended by {convert_to_time(200):%H:%M:%S} UTC" in get_last_text(change)
+
+
+@pytest.mark.parametrize("seed", range(2))
+def test_a_thinned_log_needs_so_many_lines_that_five_would_have_failed(open_thread, seed):
+    line_gap = random.Random(seed).choice([14, 16, 18])
+    silent_seconds = [second for second in range(20, 600) if (second - 20) % line_gap]
+    thread = open_thread(write_log(build_shop(), bad_until=20, pause=silent_seconds), has_metrics=False)
+    thread.symptom = build_log_symptom()
+    change = judge_fix(thread, (30, 100, 130, 370, 490))
+    assert change.follow_up.gone_at == convert_to_time(490)
+
+
 def test_a_share_of_log_lines_gets_no_verdict_from_a_trickle(open_thread):
     thread = open_thread(write_log(build_shop(), bad_until=20, last=24), has_metrics=False)
     thread.symptom = build_log_symptom()

@@ -94,6 +94,14 @@ def test_a_fix_that_fails_its_check_gets_no_button(shop):
         assert error in shop.tool_results[-1]
 
 
+def test_a_count_without_countable_requests_is_offered_once_the_model_has_judged_it(shop):
+    count = SYMPTOM | {"query": "sum(rate(orders_waiting_total[1m]))"}
+    assert "offers" not in shop.offer_fix(symptom=count).answer_json
+    assert "add traffic" in shop.tool_results[-1]
+    for answer in ({"traffic": "orders_waiting"}, {"needs_requests": False}, {"needs_requests": True}):
+        assert "offers" in shop.offer_fix(symptom=count | answer).answer_json
+
+
 def test_a_share_of_log_lines_needs_lines(demo):
     call_tool = demo.calls(Principal(ANA), "").call_tool
     workload = {"title": "errors", "namespace": "checkout", "workload": "checkout-api", "at_most": 0.01}

@@ -1,4 +1,4 @@
-"""A pause of the requests is no end of their failures. Times are seconds after the write."""
+"""A pause or a thinning of the requests is no end of their failures. Times are seconds after the write."""
 
 from __future__ import annotations
 
@@ -6,7 +6,7 @@ import random
 import re
 from dataclasses import dataclass, replace
 from datetime import timedelta
-from math import inf
+from math import floor, inf
 
 import pytest
 
@@ -27,14 +27,13 @@ pytestmark = pytest.mark.system
 __all__ = ["open_thread"]
 
 SEEDS = range(12)
-FAILING_SHARE = 0.8
 FAILURES = 'sum(rate(calls_total{{namespace="shop",code="500"}}[{}s]))'
 CALLS = 'sum(rate(calls_total{{namespace="shop"}}[{}s]))'
 
 
 @dataclass(frozen=True)
 class CallCourse:
-    """Scrapes a counter of one call a second. No call arrives in the pause, and most fail until the fix."""
+    """Scrapes a counter of one call a second. Few or none arrive in the pause, and some fail until the fix."""
 
     scrape_interval: int = 15
     scrape_phase: int = 0
@@ -44,34 +43,48 @@ class CallCourse:
     bound: float = 0.05
     pause_start: int = 0
     pause_end: int = 0
+    pause_rate: float = 0
+    failing_share: float = 0.8
     fixed_at: float = inf
+    needs_requests: bool | None = None
 
     def count_calls(self, second):
-        return second - max(0, min(second, self.pause_end) - self.pause_start)
+        return second - max(0, min(second, self.pause_end) - self.pause_start) * (1 - self.pause_rate)
 
-    def compute_rate(self, second, duration, until=inf):
+    def count_failures(self, second):
+        """Failures come whole, so a thin stream of calls has long stretches without one."""
+        failures = self.failing_share * self.count_calls(min(second, self.fixed_at))
+        return floor(failures) if self.pause_rate else failures
+
+    def compute_rate(self, second, duration, count):
         """Return the slope between the first and the last scrape of the range, which holds at least two."""
         last = second - (second - self.scrape_phase) % self.scrape_interval
         first = last - max(duration // self.scrape_interval - 1, 1) * self.scrape_interval
-        return (self.count_calls(min(last, until)) - self.count_calls(min(first, until))) / (last - first)
+        return (count(last) - count(first)) / (last - first)
 
     def evaluate_query(self, query, timestamp):
         if "up{" in query:
             return None
         second = timestamp - convert_to_time(0).timestamp()
         duration = int(re.search(r"\[(\d+)s]", query)[1])
-        call_rate = self.compute_rate(second, duration)
+        call_rate = self.compute_rate(second, duration, self.count_calls)
         if "500" not in query:
             return call_rate
-        failure_rate = FAILING_SHARE * self.compute_rate(second, duration, until=self.fixed_at)
+        failure_rate = self.compute_rate(second, duration, self.count_failures)
         return failure_rate / max(call_rate, 0.001) if "/" in query else failure_rate
 
     def build_symptom(self):
         query = FAILURES.format(self.query_range)
         if self.is_ratio:
             query += f" / clamp_min({CALLS.format(self.query_range)}, 0.001)"
-        probe = SymptomProbe(title="failed calls", query=query, traffic=self.traffic, at_most=self.bound)
-        baseline = SymptomSample(at=convert_to_time(-120), value=FAILING_SHARE)
+        probe = SymptomProbe(
+            title="failed calls",
+            query=query,
+            traffic=self.traffic,
+            needs_requests=self.needs_requests,
+            at_most=self.bound,
+        )
+        baseline = SymptomSample(at=convert_to_time(-120), value=self.failing_share)
         measured = MeasuredSymptom(probe=probe, cluster="toy", window_seconds=60, baseline=baseline)
         return SymptomToEnd(measured=measured)
 
@@ -104,6 +117,22 @@ def draw_course(seed):
     )
 
 
+def draw_thinning_course(seed):
+    rng = random.Random(seed)
+    failing_share = rng.choice([0.04, 0.08])
+    return replace(
+        draw_course(seed),
+        scrape_interval=15,
+        query_range=60,
+        is_ratio=seed % 2 == 0,
+        failing_share=failing_share,
+        bound=failing_share / 4,
+        pause_start=rng.randrange(60),
+        pause_end=9000,
+        pause_rate=rng.uniform(0.11, 0.15),
+    )
+
+
 @pytest.fixture
 def thread(open_thread):
     thread = open_thread(build_cluster(), shop=PausingShop())
@@ -117,6 +146,7 @@ def build_reader(thread):
 
     def build_course_reader(course, second):
         thread.shop.course = course
+        thread.clock.now = convert_to_time(second)
         return SymptomReader(
             thread.runtime.calls(Principal(ANA), ""),
             change,
@@ -136,6 +166,39 @@ def test_requests_that_fail_whenever_they_arrive_show_no_recovery(build_reader):
         # Every verdict `gone` needs a recovery, and a later check finds each one that an earlier check found.
         reader = build_reader(course, course.pause_end + 400)
         assert reader.series.recovery is None, course
+
+
+def test_requests_that_thin_out_and_fail_as_often_show_no_end(build_reader):
+    for course in map(draw_thinning_course, SEEDS[:6]):
+        reader = build_reader(course, 900)
+        assert reader.series.recovery is None, course
+        assert not reader.describe_earlier_ends(reader.now), course
+
+
+def test_a_fix_under_thin_traffic_shows_once_five_requests_would_have_failed(build_reader):
+    for course in map(draw_thinning_course, SEEDS[:4]):
+        telling_seconds = 5 / (course.failing_share * course.pause_rate)
+        reader = build_reader(replace(course, fixed_at=20), 200 + round(1.5 * telling_seconds))
+        assert reader.confirm_by_series(SymptomObservation("gone")).state == "gone", course
+
+
+def test_a_pause_is_no_earlier_end_if_the_traffic_has_a_longer_range(build_reader):
+    course = CallCourse(query_range=120, traffic=CALLS.format(300), pause_start=10, pause_end=300)
+    reader = build_reader(course, 700)
+    assert not reader.describe_earlier_ends(reader.now)
+
+
+@pytest.mark.parametrize(("needs_requests", "state"), [(None, "unread"), (True, "unread"), (False, "gone")])
+def test_a_count_without_countable_requests_ends_only_if_it_needs_none(build_reader, needs_requests, state):
+    course = CallCourse(failing_share=1, pause_start=10, pause_end=9000, needs_requests=needs_requests)
+    observation = build_reader(course, 300).confirm_by_series(SymptomObservation("gone"))
+    assert observation.state == state
+    assert ("could not be counted" in observation.description) is (state == "unread")
+
+
+def test_a_counter_of_a_total_outage_counts_requests_once_they_succeed(build_reader):
+    reader = build_reader(CallCourse(failing_share=1, fixed_at=10), 150)
+    assert reader.confirm_by_series(SymptomObservation("gone")).state == "gone"
 
 
 def test_no_end_is_dated_before_the_last_failed_request(build_reader):
