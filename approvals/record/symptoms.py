@@ -35,7 +35,7 @@ class SymptomProbe(StrictModel):
     )
     needs_requests: bool | None = Field(
         default=None,
-        description="false if the query counts what also happens without requests",
+        description="false for a count of restarts",
         exclude_if=lambda needs_requests: needs_requests is None,
     )
     queue: str = Field(default="", description="or the RabbitMQ queue or Kafka group whose backlog it is")
