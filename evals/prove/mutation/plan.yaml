@@ -291,7 +291,7 @@ targets:
       - *lean
   - module: interlock.approvals.gate.targets
     tests:
-      - tests/approvals/gate/execution/test_command_run.py
+      - tests/approvals/gate/test_operations.py
       - *lean
   - module: interlock.approvals.gate.execution.command_run
     tests:
@@ -307,6 +307,7 @@ targets:
       - *lean
   - module: interlock.approvals.contract.command_writes
     tests:
+      - tests/approvals/gate/test_operations.py
       - tests/approvals/contract/test_command_writes.py
       - tests/approvals/gate/execution/test_command_frames.py
       - *lean
@@ -611,3 +612,8 @@ explained:
   "_is_open_and_harmless: return bool(namespaces) and all(map(context.edits.is_open, namespaces)): bool(namespaces) and all(map(context.edits.is_open, namespaces)) -> all(map(context.edits.is_open, namespaces))": a change without confined namespaces is never signed alone
   "_names_cluster_object.collect_names: } - {\"\"}: '' -> 'XX'": every document gives the empty name, so it is never new
   "_LimitedSocket.gettimeout: if remaining_seconds <= 0:: remaining_seconds <= 0 -> remaining_seconds < 0": only the instant at which the time limit begins
+  ": CommandEnd = Literal[\"exit\", \"time limit\", \"output limit\"]: CommandEnd = None": *type
+  ": CommandEnd = Literal[\"exit\", \"time limit\", \"output limit\"]: 'exit' -> 'XXexit'": *type
+  ": CommandEnd = Literal[\"exit\", \"time limit\", \"output limit\"]: 'time limit' -> 'XXtime limit'": *type
+  ": CommandEnd = Literal[\"exit\", \"time limit\", \"output limit\"]: 'output limit' -> 'XXoutput limit'": *type
+  "SignedSender._fetch_object: return self._context.cluster.get(kind, name, namespace or None): namespace or None -> namespace": a reader takes an empty namespace for none
