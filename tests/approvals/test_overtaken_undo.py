@@ -97,6 +97,13 @@ def test_an_undo_leaves_a_field_that_was_set_for_good_a_second_time(gate):
     assert read_limits(gate) == (2, 90)
 
 
+def test_a_refusal_announces_no_return_that_was_cancelled(gate):
+    gate.make_until(build_steps(SCALE_UP, build_limits(max_replicas=70)))
+    make_lasting(gate, build_scale("ranker", 7))
+    refusal = gate.request_action(build_scale("ranker", 7))
+    assert refusal.state == "DENIED" and "goes back" not in refusal.note
+
+
 def test_a_change_that_ran_just_before_does_not_hinder_the_undo(gate):
     make_lasting(gate, build_scale("ranker", 3))
     assert gate.run_change(gate.request_undo(gate.make_until(SCALE_UP))).state == "SUCCEEDED"

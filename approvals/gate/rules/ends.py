@@ -26,6 +26,7 @@ from interlock.approvals.contract.context import ActionContext, ObservedState
 from interlock.approvals.contract.errors import ManagedByGitOps, NothingToDo
 from interlock.approvals.contract.model import ActionArgs, Assessment, ObjectVersions, Preview, Target
 from interlock.approvals.contract.writes import Patch
+from interlock.approvals.gate.cancelled_fields import read_cancellations
 from interlock.approvals.gate.proposal import CancelledField, End, Proposal, list_lasting_fields
 from interlock.approvals.gate.reversal import Reversal, build_reversal
 from interlock.approvals.gate.rules.end_order import (
@@ -169,7 +170,8 @@ def describe_next_return(action: Action[Any], args: ActionArgs, change_store: Ch
     """Say which change of the request's objects goes back next, or return ''."""
     targets = {step.target for step in _list_steps(action, args)}
     for other in sorted(iter_awaited_ends(change_store, args.cluster), key=lambda other: other.at):
-        if any(target in targets for target, _ in other.fields):
+        reversals = read_cancellations(change_store.audit, other.end).narrow_reversals(other.end.reversals)
+        if any(reversal.paths and reversal.build_target(args.cluster) in targets for reversal in reversals):
             return f"{other.id} on it goes back at {other.at:%Y-%m-%d %H:%M} UTC"
     return ""
 
