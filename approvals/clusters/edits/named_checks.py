@@ -125,4 +125,12 @@ def _require_known_images(observed: ObservedState, after: KubeObject, context: A
         image = get_image(container.spec)
         if not image or image in current_images or image.startswith(tuple(context.edits.image_prefixes)):
             continue
-        require_former_image(observed.object, observed.related_objects, container.name, image)
+        try:
+            require_former_image(observed.object, observed.related_objects, container.name, image)
+        except BadInput as error:
+            if context.edits.is_open(after.namespace):
+                error.hint = (
+                    f"approvals.edits.image_prefixes allows only {', '.join(context.edits.image_prefixes)}; "
+                    "add this image's prefix, or empty the list so that the signers judge each image"
+                )
+            raise

@@ -168,7 +168,9 @@ def test_a_new_image_is_rated_alike_by_both_actions():
         shop.preview_action("set-image", args | {"image": "app:1"}).assessment.raise_risk("medium")
         == "medium"
     )
-    with pytest.raises(BadInput, match="no kept revision"):
+    with pytest.raises(
+        BadInput, match="no kept revision", check=lambda error: "empty the list" in error.hint
+    ):
         open_shop(image_prefixes=["registry.example/"]).preview_action("set-image", args)
 
 
