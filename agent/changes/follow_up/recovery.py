@@ -11,6 +11,7 @@ from interlock.approvals.record.symptoms import MeasuredSymptom, SymptomSample
 from interlock.core.errors import InterlockError, StoreFailed
 from interlock.core.evidence.gaps import capture_gaps
 from interlock.core.evidence.good_news import Unproven, conclude_good_news
+from interlock.core.text.wording import format_time_of_day
 from interlock.tools.registry import ToolRunner
 
 _MAX_SAMPLES_BEFORE_CHANGE = 20
@@ -46,7 +47,7 @@ def observe_samples(progress: Progress, symptom: MeasuredSymptom, now: datetime)
     """
     probe = symptom.probe
     if not progress.samples or progress.samples[-1].at != now:
-        return SymptomObservation("unread", f"I could read no value of “{probe.title}”")
+        return SymptomObservation("unread", _describe_missing_value(progress, symptom, now))
     excess = probe.compute_excess(progress.samples[-1].value)
     if excess > probe.compute_excess(symptom.baseline.value) / 2:
         return SymptomObservation("there", f"“{probe.title}” outside the healthy range", "measurement")
@@ -55,3 +56,13 @@ def observe_samples(progress: Progress, symptom: MeasuredSymptom, now: datetime)
     if now - (progress.judged_since or now) < timedelta(seconds=symptom.window_seconds):
         return SymptomObservation("unread", f"“{probe.title}” has only just become healthy", is_early=True)
     return SymptomObservation("gone", method="measurement")
+
+
+def _describe_missing_value(progress: Progress, symptom: MeasuredSymptom, now: datetime) -> str:
+    """A log of batches has no value between them, so the last batch since the change is worth telling."""
+    text = f"I could read no value of “{symptom.probe.title}”"
+    first_whole_window_at = (progress.judged_since or now) + timedelta(seconds=symptom.window_seconds)
+    for sample in progress.samples[-1:]:
+        if sample.at >= first_whole_window_at and symptom.probe.compute_excess(sample.value):
+            return f"{text} since it was outside the healthy range at {format_time_of_day(sample.at, now)}"
+    return text

@@ -7,6 +7,7 @@ The functions are pure. `traffic.py` reads the requests.
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
+from contextlib import suppress
 from dataclasses import dataclass
 from datetime import datetime, timedelta
 
@@ -14,10 +15,10 @@ from interlock.agent.changes.follow_up.measurement import MIN_TELLING_FAILURES
 from interlock.agent.changes.follow_up.series import MAX_HEALTHY_GAP, RequestGaps
 from interlock.approvals.record.symptoms import MeasuredSymptom, SymptomProbe, SymptomSample
 from interlock.tools.sources.metrics.promql.query import parse_promql
+from interlock.tools.sources.metrics.promql.tokens import Token
 
 MIN_REMAINING_SHARE = 0.1
 """Below this part of the usual requests, what remains may be health checks, which never failed."""
-_ORDINARY_SHARE = 0.5
 
 
 @dataclass(frozen=True)
@@ -31,7 +32,6 @@ class RequestCourse:
     usual_rate: float
     failing_share: float
     usual_count: float | None
-    query_range: timedelta
 
     def find_gaps(self, probe: SymptomProbe, samples: Sequence[SymptomSample]) -> RequestGaps:
         idle_times = set()
@@ -49,12 +49,9 @@ class RequestCourse:
             elif self._has_only_fallen_with_requests(probe, sample.value / request_share):
                 idle_times.add(sample.at)
                 avoided_failures = 0
-            elif previous_at:
+            elif previous_at:  # The first healthy value adds nothing: among many, one is healthy by chance.
                 duration = min(sample.at - previous_at, MAX_HEALTHY_GAP)
                 avoided_failures += self._count_avoided_failures(sample, duration)
-            elif request_share >= _ORDINARY_SHARE:
-                # The first healthy value covers a whole range. Under thin traffic, it is often healthy by chance.
-                avoided_failures += self._count_avoided_failures(sample, self.query_range)
             if avoided_failures < MIN_TELLING_FAILURES:
                 early_times.add(sample.at)
             previous_at = sample.at
@@ -71,14 +68,24 @@ class RequestCourse:
 
 
 def compute_failing_share(symptom: MeasuredSymptom) -> float:
-    """Return the part of the requests that a ratio showed as failing. Any other number concerns them all."""
+    """Return the part of the requests that a ratio or a quantile showed as failing. Any other number concerns them all."""
     share = symptom.baseline.value
     if symptom.probe.query:
         query = parse_promql(symptom.probe.query)
         if "histogram_quantile" in query.functions:
-            return 1
+            return 1 - _find_quantile(query.tokens)
         if any(token.text == "100" for token in query.tokens):
             share /= 100
     if not 0 < share < 1:
         return 1
     return share if symptom.probe.at_least is None else 1 - share
+
+
+def _find_quantile(tokens: Sequence[Token]) -> float:
+    """Return the first argument of `histogram_quantile`, or 0 unless it is a number between 0 and 1."""
+    for function, argument in zip(tokens, tokens[2:], strict=False):
+        if function.text == "histogram_quantile":
+            with suppress(ValueError):
+                quantile = float(argument.text)
+                return quantile if 0 < quantile < 1 else 0
+    return 0

@@ -1,7 +1,8 @@
 """Counts the requests behind a symptom, and notices a number that is healthy only because they are missing.
 
 `request_course.py` has the rule for how many are enough.
-The requests are the attempts in a log, the probe's `traffic`, or the query's own counters with all their outcomes.
+The requests are the attempts in a log, or else both the query's own counters and the probe's `traffic`.
+Each must have had enough, so that the requests of one route cannot stand in for those of another.
 """
 
 from __future__ import annotations
@@ -61,13 +62,13 @@ class TrafficReader:
         return "the number of requests could not be read"
 
     def describe_uncounted_requests(self) -> str:
-        """Return '' unless the symptom is a count that may have fallen with requests that no counter shows."""
+        """Return '' unless the symptom may have ended with requests that no counter shows."""
         probe = self.symptom.probe
-        if probe.query and not probe.traffic and probe.needs_requests is not False and self._counts_failures:
+        if probe.query and not probe.traffic and self._needs_requests:
             with suppress_read_errors():
                 if self._counters:
                     return ""
-            return f"“{probe.title}” fell, but its requests could not be counted"
+            return f"“{probe.title}” is healthy, but its requests could not be counted"
         return ""
 
     def had_enough_lines(self, start: datetime, end: datetime) -> bool:
@@ -103,7 +104,6 @@ class TrafficReader:
                     usual_rate=usual_rate,
                     failing_share=self._read_failing_share(query),
                     usual_count=usual_value if self._counts_failures else None,
-                    query_range=_compute_query_range(probe.query),
                 )
                 gaps |= course.find_gaps(probe, samples)
         return gaps
@@ -114,8 +114,9 @@ class TrafficReader:
         with suppress_read_errors():
             if self.symptom.attempts_per_minute:
                 return f"Requests in the log {period}: {self._count_attempts(since, now):,}."
-            if len(self._counters) == 1:
-                (counter,) = self._counters
+            counters = self._counters or self._traffic_counters
+            if len(counters) == 1:
+                (counter,) = counters
                 name = parse_promql(counter).selectors[0].metric
                 if name.endswith("_bucket"):  # Each request is counted in several buckets.
                     counter = parse_promql(counter).render_with_matchers([_LAST_BUCKET])
@@ -147,7 +148,7 @@ class TrafficReader:
         measured_at = self.symptom.baseline.at
         failure_rate = sum(
             self._read_rate(counter, _compute_query_range(query), measured_at)
-            for counter, _ in list_request_counters(_use_as_divisor(query), lambda _: False)
+            for counter in _list_counters(query)
         )
         request_rate = self._read_total(rate_query, measured_at)
         return failure_rate / request_rate if 0 < failure_rate < request_rate else 1
@@ -155,9 +156,22 @@ class TrafficReader:
     def _list_rate_queries(self) -> list[str]:
         """The rates cover the range of the symptom's query, so that both see the same requests."""
         probe = self.symptom.probe
-        if probe.traffic and len(self._counters) != 1:
-            return [probe.traffic]
-        return [_build_rate_query(counter, _compute_query_range(probe.query)) for counter in self._counters]
+        query_range = _compute_query_range(probe.query)
+        queries = {_build_rate_query(counter, query_range) for counter in self._counters}
+        if len(self._traffic_counters) == 1:
+            queries.add(_build_rate_query(self._traffic_counters[0], query_range))
+        elif probe.traffic:
+            queries.add(probe.traffic)
+        return sorted(queries)
+
+    @property
+    def _needs_requests(self) -> bool:
+        probe = self.symptom.probe
+        if probe.needs_requests is not None:
+            return probe.needs_requests
+        # Prometheus reserves the colon for recording rules, whose name can hide a rate.
+        is_recorded = any(":" in selector.metric for selector in parse_promql(probe.query).selectors)
+        return is_recorded or self._counts_failures
 
     @cached_property
     def _counts_failures(self) -> bool:
@@ -168,12 +182,26 @@ class TrafficReader:
 
     @cached_property
     def _counters(self) -> list[str]:
+        """The counters of all requests behind the symptom's own query."""
         probe = self.symptom.probe
-        if probe.needs_requests is False and not probe.traffic:
+        if not probe.query or probe.needs_requests is False:
             return []
-        return sorted(
-            set(self._iter_counters(_use_as_divisor(probe.traffic) if probe.traffic else probe.query))
-        )
+        candidates_by_part: dict[str, set[str]] = {}
+        for counter, part in list_request_counters(probe.query, self._selects_place):
+            candidates_by_part.setdefault(part, set()).add(counter)
+        counters = candidates_by_part.pop("", set())
+        for part, candidates in candidates_by_part.items():
+            # Most requests succeed, so the matcher that hides the most requests is the one that tells the outcome.
+            other_rate, counter = max(
+                (self._read_other_rate(counter, part), counter) for counter in candidates
+            )
+            if other_rate:  # A counter of failures alone stops with them.
+                counters.add(counter)
+        return sorted(counters)
+
+    @cached_property
+    def _traffic_counters(self) -> list[str]:
+        return _list_counters(self.symptom.probe.traffic) if self.symptom.probe.traffic else []
 
     def _iter_request_rates(self, period: timedelta, now: datetime) -> Iterator[tuple[float, float]]:
         """Yield the rate while the symptom showed, and the rate in the last period."""
@@ -182,31 +210,25 @@ class TrafficReader:
             window = timedelta(seconds=symptom.window_seconds)  # A longer read of a loud log would be cut.
             attempt_count = self._count_attempts(now - window, now)
             yield symptom.attempts_per_minute, attempt_count / (window / timedelta(minutes=1))
-        elif traffic := symptom.probe.traffic:
+            return
+        if traffic := symptom.probe.traffic:
             # A number still shows the symptom for the length of its range after the requests have stopped.
             range_start = self.seen_at - _compute_query_range(symptom.probe.query or traffic)
             usual_rate = max(self._read_total(traffic, at) for at in (range_start, self.seen_at))
             yield usual_rate, self._read_total(traffic, now)
-        else:
-            for counter in self._counters:
-                yield (
-                    self._read_rate(counter, _USUAL_PERIOD, self.seen_at),
-                    self._read_rate(counter, period, now),
-                )
+        for counter in self._counters:
+            yield self._read_rate(counter, _USUAL_PERIOD, self.seen_at), self._read_rate(counter, period, now)
 
-    def _iter_counters(self, query: str) -> Iterator[str]:
-        for counter, part in list_request_counters(query, self._selects_place) if query else ():
-            # A counter of failures alone stops with them. It counts requests only if it has other outcomes too.
-            if not part or self._has_other_outcomes(counter, part):
-                yield counter
-
-    def _has_other_outcomes(self, counter: str, part: str) -> bool:
+    def _read_other_rate(self, counter: str, part: str) -> float:
+        """Return the rate of a counter's requests that are not in the part, before the fix or now."""
         hour = timedelta(hours=1)
-        if self._read_rate(counter, hour, self.seen_at) > self._read_rate(part, hour, self.seen_at):
-            return True
+        earlier_rate = self._read_rate(counter, hour, self.seen_at) - self._read_rate(
+            part, hour, self.seen_at
+        )
         # After a long total outage, the first successes come with the fix.
         part_rate = self._read_rate(part, _USUAL_PERIOD, self.now)
-        return self._read_rate(counter, _USUAL_PERIOD, self.now) > part_rate * _MIN_RATE_RATIO
+        present_rate = self._read_rate(counter, _USUAL_PERIOD, self.now) - part_rate * _MIN_RATE_RATIO
+        return max(earlier_rate, present_rate, 0)
 
     def _selects_place(self, matcher: LabelMatcher) -> bool:
         if any(name in matcher.value for name in self.names):
@@ -223,9 +245,9 @@ class TrafficReader:
         return read_query_total(self.call_tool, self.symptom.probe, self.symptom.cluster, query, at)
 
 
-def _use_as_divisor(query: str) -> str:
+def _list_counters(query: str) -> list[str]:
     """In a divisor, `list_request_counters` returns every counter as it is written."""
-    return f"1 / ({query})"
+    return sorted({counter for counter, _ in list_request_counters(f"1 / ({query})", lambda _: False)})
 
 
 def _build_rate_query(selector: str, duration: timedelta) -> str:

@@ -22,14 +22,14 @@ def measure_chosen_symptom(
 ) -> MeasuredSymptom:
     """Measure a model's probe. `names` are those of the fix's namespaces and objects.
 
-    Raises BadInput for a count whose requests no counter shows, until the model has said whether it needs any.
+    Raises BadInput for a count or a recorded series whose requests no counter shows, until the model has said whether it needs any.
     """
     symptom = measure_baseline(probe, cluster, call_tool)
     measured_at = symptom.baseline.at
     traffic = TrafficReader(call_tool, symptom, names, seen_at=measured_at, now=measured_at)
     if probe.needs_requests is None and traffic.describe_uncounted_requests():
         raise BadInput(
-            "this count also falls if requests stop, and I find no counter of them",
+            "this number may also fall if requests stop, and I find no counter of them",
             hint="add traffic; or set needs_requests to false, as for restarts, or to true if nothing counts them",
         )
     return symptom

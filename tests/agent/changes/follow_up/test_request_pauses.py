@@ -11,6 +11,7 @@ from math import floor, inf
 import pytest
 
 from interlock.agent.changes.follow_up.outcome import SymptomTimeouts
+from interlock.agent.changes.follow_up.recovery import observe_samples
 from interlock.agent.changes.follow_up.symptom import SymptomObservation
 from interlock.agent.changes.follow_up.symptom_reader import SymptomReader
 from interlock.approvals.record.follow_ups import Progress, SymptomToEnd
@@ -33,7 +34,10 @@ CALLS = 'sum(rate(calls_total{{namespace="shop"}}[{}s]))'
 
 @dataclass(frozen=True)
 class CallCourse:
-    """Scrapes a counter of one call a second. Few or none arrive in the pause, and some fail until the fix."""
+    """Scrapes a counter of one call a second. Few or none arrive in the pause, and some fail until the fix.
+
+    The calls of another provider never pause, and one in a hundred fails. `query` replaces the count or the ratio.
+    """
 
     scrape_interval: int = 15
     scrape_phase: int = 0
@@ -47,6 +51,8 @@ class CallCourse:
     failing_share: float = 0.8
     fixed_at: float = inf
     needs_requests: bool | None = None
+    other_provider_rate: float = 0
+    query: str = ""
 
     def count_calls(self, second):
         return second - max(0, min(second, self.pause_end) - self.pause_start) * (1 - self.pause_rate)
@@ -66,20 +72,25 @@ class CallCourse:
         if "up{" in query:
             return None
         second = timestamp - convert_to_time(0).timestamp()
-        duration = int(re.search(r"\[(\d+)s]", query)[1])
+        duration = int(match[1]) if (match := re.search(r"\[(\d+)s]", query)) else self.query_range
+        other_rate = 0 if "adyen" in query else self.other_provider_rate
         call_rate = self.compute_rate(second, duration, self.count_calls)
-        if "500" not in query:
-            return call_rate
+        if "500" not in query and query != self.query:
+            return call_rate + other_rate
         failure_rate = self.compute_rate(second, duration, self.count_failures)
-        return failure_rate / max(call_rate, 0.001) if "/" in query else failure_rate
+        if "/" in query or query == self.query:
+            return failure_rate / max(call_rate, 0.001)
+        return failure_rate + other_rate / 100
 
     def build_symptom(self):
         query = FAILURES.format(self.query_range)
         if self.is_ratio:
             query += f" / clamp_min({CALLS.format(self.query_range)}, 0.001)"
+        if self.other_provider_rate:
+            query = query.replace('"shop"', '"shop",provider="adyen"')
         probe = SymptomProbe(
             title="failed calls",
-            query=query,
+            query=self.query or query,
             traffic=self.traffic,
             needs_requests=self.needs_requests,
             at_most=self.bound,
@@ -114,6 +125,7 @@ def draw_course(seed):
         bound=rng.choice([0.05, 0.2, 0.5]),
         pause_start=pause_start,
         pause_end=pause_start + rng.randrange(20, query_range + 140),
+        other_provider_rate=rng.choice([0, 3]),
     )
 
 
@@ -168,6 +180,55 @@ def test_requests_that_fail_whenever_they_arrive_show_no_recovery(build_reader):
         assert reader.series.recovery is None, course
 
 
+@pytest.mark.parametrize("is_ratio", [False, True])
+@pytest.mark.parametrize("traffic", ["", CALLS.format(60)])
+def test_the_requests_of_another_provider_show_no_end(build_reader, is_ratio, traffic):
+    course = CallCourse(is_ratio=is_ratio, traffic=traffic, other_provider_rate=3)
+    reader = build_reader(replace(course, pause_start=10, pause_end=9000), 300)
+    assert reader.confirm_by_series(SymptomObservation("gone")).state == "unread"
+    reader = build_reader(replace(course, fixed_at=10), 300)
+    assert reader.confirm_by_series(SymptomObservation("gone")).state == "gone"
+
+
+@pytest.mark.parametrize(
+    ("query", "needs_requests", "state"),
+    [
+        ("job:errors:ratio2m", None, "unread"),
+        ("job:errors:ratio2m", False, "gone"),
+        ("error_share", True, "unread"),
+        ("error_share", None, "gone"),
+    ],
+)
+def test_a_number_without_a_counter_ends_only_if_it_needs_no_requests(
+    build_reader, query, needs_requests, state
+):
+    course = CallCourse(query=query, pause_start=10, pause_end=9000, needs_requests=needs_requests)
+    assert build_reader(course, 300).confirm_by_series(SymptomObservation("gone")).state == state
+
+
+@pytest.mark.parametrize(("second", "state"), [(300, "unread"), (700, "gone")])
+def test_the_99th_percentile_needs_500_requests(build_reader, second, state):
+    query = 'histogram_quantile(0.99, sum by (le) (rate(seconds_bucket{namespace="shop"}[60s])))'
+    reader = build_reader(CallCourse(query=query, fixed_at=10), second)
+    assert reader.confirm_by_series(SymptomObservation("gone")).state == state
+
+
+def test_the_requests_behind_the_first_healthy_value_do_not_count(build_reader):
+    # Among many ranges of a rare failure, one is healthy by chance.
+    course = CallCourse(is_ratio=True, query_range=120, failing_share=0.03, bound=0.001, fixed_at=0)
+    assert build_reader(course, 200).series.recovery is None
+    assert build_reader(course, 320).series.recovery
+
+
+def test_a_check_without_a_value_names_the_last_failures_since_the_write():
+    measured = CallCourse().build_symptom().measured
+    progress = Progress(samples=(SymptomSample(at=convert_to_time(600), value=0.8),))
+    progress = progress.copy_with_milestone("applied", convert_to_time(0), "Applied.")
+    observation = observe_samples(progress, measured, convert_to_time(720))
+    assert observation.state == "unread"
+    assert f"outside the healthy range at {convert_to_time(600):%H:%M}" in observation.description
+
+
 def test_requests_that_thin_out_and_fail_as_often_show_no_end(build_reader):
     for course in map(draw_thinning_course, SEEDS[:6]):
         reader = build_reader(course, 900)
@@ -178,7 +239,8 @@ def test_requests_that_thin_out_and_fail_as_often_show_no_end(build_reader):
 def test_a_fix_under_thin_traffic_shows_once_five_requests_would_have_failed(build_reader):
     for course in map(draw_thinning_course, SEEDS[:4]):
         telling_seconds = 5 / (course.failing_share * course.pause_rate)
-        reader = build_reader(replace(course, fixed_at=20), 200 + round(1.5 * telling_seconds))
+        # A range holds so few failures that the measured share can be half the true one.
+        reader = build_reader(replace(course, fixed_at=20), 200 + round(2 * telling_seconds))
         assert reader.confirm_by_series(SymptomObservation("gone")).state == "gone", course
 
 

@@ -12,7 +12,8 @@ _COUNTER_FUNCTIONS = ("rate", "irate", "increase")
 def list_request_counters(query: str, selects_place: Callable[[LabelMatcher], bool]) -> list[tuple[str, str]]:
     """Return each selector of all requests, with the part of it that the query counts, or '' if it counts all.
 
-    A divisor and a histogram count all requests. Any other counter is widened to the matchers that select its place.
+    A divisor and a histogram count all requests. In any other counter, one matcher may tell the outcome.
+    So that counter is returned once without each matcher, except those that select its place.
     """
     parsed_query = parse_promql(query)
     counters = [selector for selector in parsed_query.selectors if selector.function in _COUNTER_FUNCTIONS]
@@ -26,13 +27,12 @@ def list_request_counters(query: str, selects_place: Callable[[LabelMatcher], bo
         return [(_format_selector(counter, counter.matchers), "") for counter in totals]
     selector_pairs = []
     for counter in counters:
-        place = [
-            matcher for matcher in counter.matchers if matcher.name == "__name__" or selects_place(matcher)
-        ]
-        if len(place) < len(counter.matchers):
-            selector_pairs.append(
-                (_format_selector(counter, place), _format_selector(counter, counter.matchers))
-            )
+        part = _format_selector(counter, counter.matchers)
+        for matcher in counter.matchers:
+            if matcher.name != "__name__" and not selects_place(matcher):
+                # Several matchers can describe one outcome, as in `code!="200",code!="204"`.
+                other_matchers = [other for other in counter.matchers if other.name != matcher.name]
+                selector_pairs.append((_format_selector(counter, other_matchers), part))
     return selector_pairs
 
 
