@@ -193,6 +193,8 @@ class HttpClusterWriter:
 
     def _build_collection_path(self, kind: str, namespace: str) -> str:
         resource = self._resolve_resource_type(kind)
+        if namespace and not resource.namespaced:  # The grant of that namespace must not cover it.
+            raise NotSent(f"{kind} belong to no namespace")
         namespace_path = f"/namespaces/{_encode_path_segment(namespace)}" if resource.namespaced else ""
         return f"{resource.api_path}{namespace_path}/{resource.plural}"
 

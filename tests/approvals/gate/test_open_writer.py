@@ -10,12 +10,15 @@ from interlock.approvals.edit_settings import EditSettings
 from interlock.approvals.gate.command_permits import DEBUG_RESTRICTIONS
 from interlock.approvals.gate.execution.mutator import HttpMutator
 from interlock.core.clusters.object_diff import PROPOSAL_ANNOTATION
-from interlock.core.connections.endpoint import Endpoint
+from interlock.core.connections.endpoint import ClusterCredentials, Endpoint, StaticCredentialSource
 from tests.fakes.http_service import Reply, served
 from tests.fakes.pod_commands import PodCommands, print_bytes
 
 EDITS = EditSettings(open=["prod/shop"], debug_images=["tools:1"]).select_cluster("prod")
 RESOURCES = [
+    {"name": "nodes", "kind": "Node", "namespaced": False, "verbs": ["get", "list"]},
+    {"name": "secrets", "kind": "Secret", "namespaced": True, "verbs": ["get", "list"]},
+    {"name": "namespaces", "kind": "Namespace", "namespaced": False, "verbs": ["get", "list"]},
     {"name": "configmaps", "kind": "ConfigMap", "namespaced": True, "verbs": ["get", "list"]},
     {"name": "pods", "kind": "Pod", "namespaced": True, "verbs": ["get", "list"]},
     {"name": "pods/eviction", "kind": "Eviction", "namespaced": True, "group": "policy", "version": "v1"},
@@ -36,19 +39,22 @@ def commands():
 
 
 @pytest.fixture
-def writer(requests, commands):
+def url(requests, commands):
     def answer_request(request):
         if request.path in DISCOVERY:
             return Reply.of(DISCOVERY[request.path])
         requests.append(request)
-        return (
-            commands.answer_exec(request) if request.path.endswith("/exec") else Reply.of({"kind": "Answer"})
-        )
+        if request.path.endswith("/exec"):
+            return commands.answer_exec(request)
+        return Reply.of({"kind": "Answer"})
 
-    with (
-        served(answer_request) as url,
-        closing(HttpMutator(Endpoint(url, token="invented"), edits=EDITS)) as writer,
-    ):
+    with served(answer_request) as url:
+        yield url
+
+
+@pytest.fixture
+def writer(url):
+    with closing(HttpMutator(Endpoint(url, token="invented"), edits=EDITS)) as writer:
         yield writer
 
 
@@ -119,3 +125,58 @@ def test_a_command_needs_a_stream_and_a_refusal_is_no_unknown_outcome(writer, co
     commands.refusal = Reply.of({"kind": "Status", "message": "exec is forbidden"}, 403)
     with pytest.raises(ApiStatusError, match="exec is forbidden"):
         writer.run_command(COMMAND)
+
+
+def test_a_throttled_or_failed_command_is_no_blocked_eviction(writer, commands):
+    commands.refusal = Reply.of({}, 429)
+    with pytest.raises(ApiStatusError, match=r"^GET /api/v1/namespaces/shop/pods/web/exec: 429") as refusal:
+        writer.run_command(COMMAND)
+    assert type(refusal.value) is ApiStatusError
+
+
+def test_a_listed_kind_is_edited_in_a_closed_namespace(url, requests):
+    edits = EditSettings(kinds={"configmaps": {"verbs": ["patch", "create"]}})
+    with closing(HttpMutator(Endpoint(url), edits=edits)) as writer:
+        writer.patch("configmaps", "bank", "web", [], "edit", "7")
+        writer.create("configmaps", "bank", {"metadata": {"name": "web"}})
+    assert [request.query["fieldValidation"] for request in requests] == ["Strict", "Strict"]
+
+
+def test_an_open_cluster_creates_a_namespace_unless_its_name_is_protected(url, requests):
+    with closing(
+        HttpMutator(Endpoint(url), edits=EditSettings(open=["prod/*"]).select_cluster("prod"))
+    ) as writer:
+        writer.create("namespaces", "", {"metadata": {"name": "blog"}})
+        with pytest.raises(NotSent):
+            writer.create("namespaces", "", {"metadata": {"name": "argocd"}})
+    assert [request.path for request in requests] == ["/api/v1/namespaces"]
+
+
+def test_an_open_namespace_lends_its_grant_to_no_cluster_wide_object(writer, requests):
+    with pytest.raises(NotSent, match="belong to no namespace"):
+        writer.delete("nodes", "shop", "a", **LOCK)
+    with pytest.raises(NotSent, match="belong to no namespace"):
+        writer.patch("nodes", "shop", "a", [{"op": "remove", "path": "/spec/taints"}], "edit", "7")
+    assert requests == []
+
+
+def test_the_finished_path_is_checked_once_more_so_that_no_short_name_passes(writer, requests):
+    with pytest.raises(NotSent, match="not on the list of what may be sent"):
+        writer.delete("secret", "shop", "a", **LOCK)
+    assert requests == []
+
+
+def test_only_a_rejected_login_is_renewed(url, commands):
+    rejected_logins = []
+
+    class Logins(StaticCredentialSource):
+        renew_credentials = rejected_logins.append
+
+    login = ClusterCredentials("Bearer invented", None)
+    with closing(HttpMutator(Endpoint(url, logins=Logins(login)), edits=EDITS)) as writer:
+        writer.run_command(COMMAND)
+        assert rejected_logins == []
+        commands.refusal = Reply.of({}, 401)
+        with pytest.raises(ApiStatusError):
+            writer.run_command(COMMAND)
+    assert rejected_logins == [login]
