@@ -329,6 +329,7 @@ targets:
       - *lean
   - module: interlock.approvals.gate.rules.manifest_resolution
     tests:
+      - tests/approvals/sequences/test_manifest_steps.py::test_the_arguments_of_another_action_are_not_resolved
       - tests/approvals/sequences/test_apply.py::test_steps_of_ones_own_choice_are_refused
       - tests/approvals/sequences/test_apply.py::test_the_undo_of_many_objects_needs_no_setting
       - tests/approvals/sequences/test_apply.py::test_an_unchanged_object_is_written_if_that_makes_a_temporary_value_last
@@ -617,3 +618,8 @@ explained:
   ": CommandEnd = Literal[\"exit\", \"time limit\", \"output limit\"]: 'time limit' -> 'XXtime limit'": *type
   ": CommandEnd = Literal[\"exit\", \"time limit\", \"output limit\"]: 'output limit' -> 'XXoutput limit'": *type
   "SignedSender._fetch_object: return self._context.cluster.get(kind, name, namespace or None): namespace or None -> namespace": a reader takes an empty namespace for none
+  "_ResultWithOutput.to_outcome_json: return {**super().to_outcome_json(evidence), COMMAND_OUTPUT_KEY: self.output.model_dump(mode=\"json\")}: without mode='json'": *text
+  "_ResultWithOutput.to_outcome_json: return {**super().to_outcome_json(evidence), COMMAND_OUTPUT_KEY: self.output.model_dump(mode=\"json\")}: 'json' -> 'XXjson'": *text
+  "SequenceRun.run_all_writes_first: for step, record in zip(self._steps, self._records, strict=True): without strict=True": a planned run has one record for each step
+  "SequenceRun.run_all_writes_first: for step, record in zip(self._steps, self._records, strict=True): True -> False": a planned run has one record for each step
+  "SequenceRun.run_all_writes_first: if record.stage == \"made\" and record.intent: record.stage == 'made' and record.intent -> record.stage == 'made'": a step that was made has an intent; the test is for the type checker

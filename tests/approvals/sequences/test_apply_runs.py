@@ -142,3 +142,14 @@ def test_a_process_that_ends_leaves_the_wait_to_the_next(gate):
         gate.request_apply(build_creation("a", "Pod", "shop", spec={"nodeName": "a"}))
     )
     assert gate.another(verify_within=timedelta(hours=1), stop=stop).execute_change(change.id) == "CLAIMED"
+
+
+def test_a_resumed_run_does_not_verify_again_what_was_done(gate):
+    stop = Event()
+    pod = build_creation("a", "Pod", "shop", spec={"nodeName": "a"})
+    change = gate.approve_change(gate.request_apply(build_edit_step("new"), pod))
+    gate.board.landed = lambda key: key[0] == "pods" and stop.set()
+    gate.another(verify_within=timedelta(hours=1), stop=stop).execute_change(change.id)
+    gate.board.edit("configmaps", "shop", "settings", {"data": {"mode": "newer"}})
+    gate.board.edit("pods", "shop", "a", {"status": READY})
+    assert gate.recover_change(change).state == "SUCCEEDED"

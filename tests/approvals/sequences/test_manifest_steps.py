@@ -9,6 +9,7 @@ from interlock.approvals.contract.context import ActionContext
 from interlock.approvals.contract.errors import NothingToDo
 from interlock.approvals.contract.model import Target
 from interlock.approvals.edit_settings import EditSettings
+from interlock.approvals.gate.rules.manifest_resolution import resolve_manifest_steps
 from interlock.approvals.registry import find_action
 from interlock.approvals.sequences.arguments import build_step_context, parse_steps
 from interlock.approvals.sequences.manifest_steps import omit_unchanged_objects, plan_object_steps
@@ -231,3 +232,9 @@ def test_only_an_apply_names_its_steps_by_their_objects_and_assesses_them_togeth
         (True, False),
         (False, True),
     ]
+
+
+def test_the_arguments_of_another_action_are_not_resolved(board):
+    action = find_action("scale")
+    args = action.parse_args({"cluster": "prod", **build_scale_step(1)["args"]})
+    assert resolve_manifest_steps(action, args, build_context(board), None) is args

@@ -102,12 +102,14 @@ def test_a_process_that_ends_stops_waiting_and_sends_no_command(gate):
     assert (change.note.endswith("this process ends"), gate.commands) == (True, [])
 
 
-def test_a_pod_that_is_replaced_during_the_wait_gets_no_command(gate):
-    def replace_pod():
-        gate.pod["metadata"]["uid"] = "another"
+@pytest.mark.parametrize("field", ["uid", "image"])
+def test_a_pod_that_changes_during_the_wait_gets_no_command(gate, field):
+    def change_pod():
+        section = gate.pod["metadata"] if field == "uid" else gate.pod["spec"]["containers"][0]
+        section[field] = "another"
         gate.debug_state.update(RUNNING)
 
-    change = run_with_slow_container(gate, PassingTime(gate, replace_pod))
+    change = run_with_slow_container(gate, PassingTime(gate, change_pod))
     assert (change.state, gate.commands) == ("FAILED", [])
 
 
