@@ -87,7 +87,10 @@ def require_replaceable_pod(pod: KubeObject) -> None:
     """Raise BadInput unless a controller would replace the pod."""
     reject_mirror_pod(pod)
     if not pod.controller:
-        raise BadInput(f"{pod} has no controller: nothing would replace it", hint="delete it by hand")
+        raise BadInput(
+            f"{pod} has no controller: nothing would replace it",
+            hint="request delete-object in an open namespace, or delete it by hand",
+        )
 
 
 def reject_mirror_pod(pod: KubeObject) -> None:

@@ -30,7 +30,7 @@ class SymptomProbe(StrictModel):
     )
     traffic: str = Field(
         default="",
-        description="with a query about requests: PromQL for the rate of all of them",
+        description="PromQL rate of only the requests that query selects, good or bad",
         exclude_if=lambda query: not query,
     )
     needs_requests: bool | None = Field(

@@ -73,7 +73,8 @@ def compute_failing_share(symptom: MeasuredSymptom) -> float:
     if symptom.probe.query:
         query = parse_promql(symptom.probe.query)
         if "histogram_quantile" in query.functions:
-            return 1 - _find_quantile(query.tokens)
+            quantile = _find_quantile(query.tokens)
+            return 1 - float(quantile.text) if quantile else 1
         if any(token.text == "100" for token in query.tokens):
             share /= 100
     if not 0 < share < 1:
@@ -81,11 +82,18 @@ def compute_failing_share(symptom: MeasuredSymptom) -> float:
     return share if symptom.probe.at_least is None else 1 - share
 
 
-def _find_quantile(tokens: Sequence[Token]) -> float:
-    """Return the first argument of `histogram_quantile`, or 0 unless it is a number between 0 and 1."""
+def lower_quantile(query: str, quantile: float) -> str:
+    """Return the query with a lower quantile in place of its own, or '' if it has no higher one."""
+    token = _find_quantile(parse_promql(query).tokens)
+    if token is None or float(token.text) <= quantile:
+        return ""
+    return f"{query[: token.at]}{quantile}{query[token.at + len(token.text) :]}"
+
+
+def _find_quantile(tokens: Sequence[Token]) -> Token | None:
+    """Return the first argument of `histogram_quantile`, if it is a number between 0 and 1."""
     for function, argument in zip(tokens, tokens[2:], strict=False):
         if function.text == "histogram_quantile":
             with suppress(ValueError):
-                quantile = float(argument.text)
-                return quantile if 0 < quantile < 1 else 0
-    return 0
+                return argument if 0 < float(argument.text) < 1 else None
+    return None

@@ -24,6 +24,7 @@ from interlock.agent.changes.follow_up.request_course import (
     MIN_REMAINING_SHARE,
     RequestCourse,
     compute_failing_share,
+    lower_quantile,
 )
 from interlock.agent.changes.follow_up.series import SETTLING_TIME, RequestGaps, list_worst_samples
 from interlock.agent.investigation.calls import ToolCaller
@@ -37,6 +38,7 @@ from interlock.tools.sources.metrics.report import MetricReport
 _MIN_RATE_RATIO = 1.05
 """Two reads of the present differ a little if a scrape comes between them."""
 _USUAL_PERIOD = timedelta(minutes=5)
+_LOWER_QUANTILES = (0.5, 0.75, 0.9)
 _LAST_BUCKET = LabelMatcher("le", "=", "+Inf")
 
 
@@ -118,8 +120,6 @@ class TrafficReader:
             if len(counters) == 1:
                 (counter,) = counters
                 name = parse_promql(counter).selectors[0].metric
-                if name.endswith("_bucket"):  # Each request is counted in several buckets.
-                    counter = parse_promql(counter).render_with_matchers([_LAST_BUCKET])
                 seconds = max(now - since, timedelta(seconds=1)).total_seconds()
                 count = self._read_rate(counter, timedelta(seconds=seconds), now) * seconds
                 return f"Requests {period}: about {count:,.0f}, by {name or 'its counter'}."
@@ -143,7 +143,7 @@ class TrafficReader:
 
     def _read_failing_share(self, rate_query: str) -> float:
         if not self._counts_failures:
-            return compute_failing_share(self.symptom)
+            return self._read_slow_share() or compute_failing_share(self.symptom)
         query = self.symptom.probe.query
         measured_at = self.symptom.baseline.at
         failure_rate = sum(
@@ -152,6 +152,15 @@ class TrafficReader:
         )
         request_rate = self._read_total(rate_query, measured_at)
         return failure_rate / request_rate if 0 < failure_rate < request_rate else 1
+
+    def _read_slow_share(self) -> float:
+        """If the median was too slow as well, half of the requests were. Return 0 if no lower quantile was."""
+        probe = self.symptom.probe
+        for quantile in _LOWER_QUANTILES if probe.at_most is not None else ():
+            query = lower_quantile(probe.query, quantile)
+            if query and probe.compute_excess(self._read_total(f"max({query})", self.symptom.baseline.at)):
+                return 1 - quantile
+        return 0
 
     def _list_rate_queries(self) -> list[str]:
         """The rates cover the range of the symptom's query, so that both see the same requests."""
@@ -251,6 +260,10 @@ def _list_counters(query: str) -> list[str]:
 
 
 def _build_rate_query(selector: str, duration: timedelta) -> str:
+    counter = parse_promql(selector)
+    is_bucket = counter.selectors[0].metric.endswith("_bucket")
+    if is_bucket and all(matcher.name != "le" for matcher in counter.selectors[0].matchers):
+        selector = counter.render_with_matchers([_LAST_BUCKET])  # Only this bucket has each request once.
     # A minute may hold only one scrape. But a pod that is gone has none, also in a store without stale markers.
     last_rate = f"irate({selector}[5m]) and count_over_time({selector}[1m])"
     return f"sum(rate({selector}[{duration.total_seconds():.0f}s]) or {last_rate})"

@@ -28,6 +28,7 @@ pytestmark = pytest.mark.system
 __all__ = ["open_thread"]
 
 SEEDS = range(12)
+BUCKET_COUNT = 12
 FAILURES = 'sum(rate(calls_total{{namespace="shop",code="500"}}[{}s]))'
 CALLS = 'sum(rate(calls_total{{namespace="shop"}}[{}s]))'
 
@@ -75,9 +76,13 @@ class CallCourse:
         duration = int(match[1]) if (match := re.search(r"\[(\d+)s]", query)) else self.query_range
         other_rate = 0 if "adyen" in query else self.other_provider_rate
         call_rate = self.compute_rate(second, duration, self.count_calls)
+        failure_rate = self.compute_rate(second, duration, self.count_failures)
+        if match := re.search(r"histogram_quantile\(([\d.]+)", query):
+            return 2 if failure_rate > call_rate * (1 - float(match[1])) else 0.01
+        if "_bucket" in query:
+            return call_rate * (1 if "+Inf" in query else BUCKET_COUNT)
         if "500" not in query and query != self.query:
             return call_rate + other_rate
-        failure_rate = self.compute_rate(second, duration, self.count_failures)
         if "/" in query or query == self.query:
             return failure_rate / max(call_rate, 0.001)
         return failure_rate + other_rate / 100
@@ -206,10 +211,14 @@ def test_a_number_without_a_counter_ends_only_if_it_needs_no_requests(
     assert build_reader(course, 300).confirm_by_series(SymptomObservation("gone")).state == state
 
 
-@pytest.mark.parametrize(("second", "state"), [(300, "unread"), (700, "gone")])
-def test_the_99th_percentile_needs_500_requests(build_reader, second, state):
+@pytest.mark.parametrize(
+    ("slow_share", "second", "state"), [(0.06, 300, "unread"), (0.06, 700, "gone"), (0.8, 300, "gone")]
+)
+def test_the_99th_percentile_needs_500_requests_unless_many_were_slow(
+    build_reader, slow_share, second, state
+):
     query = 'histogram_quantile(0.99, sum by (le) (rate(seconds_bucket{namespace="shop"}[60s])))'
-    reader = build_reader(CallCourse(query=query, fixed_at=10), second)
+    reader = build_reader(CallCourse(query=query, fixed_at=10, failing_share=slow_share), second)
     assert reader.confirm_by_series(SymptomObservation("gone")).state == state
 
 
