@@ -250,7 +250,9 @@ class ChangeFollower:
         progress = self._record_write(change, progress, now)
         is_ending = now >= compute_watch_end(progress, self._timeouts, now)
         restarts_since = progress.judged_since if is_ending else None
-        observation = check_touched_workloads(tool_runner, change, settings, restarts_since=restarts_since)
+        observation = check_touched_workloads(
+            tool_runner, change, settings, now=now, restarts_since=restarts_since
+        )
         progress = record_harm_check(progress, observation, self._timeouts, now)
         pause = _compute_poll_interval(progress, now, _SYMPTOM_POLL_INTERVAL)
         pause = min(pause, self._timeouts.max_check_gap / 3)

@@ -8,7 +8,7 @@ release. A new failure prevents `gone`. No undo is suggested then, because the f
 from __future__ import annotations
 
 from contextlib import suppress
-from datetime import datetime
+from datetime import datetime, timedelta
 
 from pydantic import JsonValue
 
@@ -33,6 +33,8 @@ from interlock.tools.sources.kubernetes.query import QueryData, QueryRow
 
 WORKLOAD_KINDS = ("Deployment", "StatefulSet", "DaemonSet")
 _MAX_LISTED_PODS = 2_000
+_START_TIME = timedelta(minutes=1)
+"""A pod that has only been unready for so long may be starting, as after an eviction or a scale-up."""
 POD_FAILURES = (
     Symptom.OOM_KILLED,
     Symptom.CRASH,
@@ -54,6 +56,7 @@ def check_touched_workloads(
     change: Change,
     settings: ApprovalsSettings,
     *,
+    now: datetime,
     restarts_since: datetime | None = None,
 ) -> SymptomObservation:
     """Report a new failure as `there`, and a workload that could not be checked as `unread`.
@@ -64,7 +67,7 @@ def check_touched_workloads(
     try:
         observations = []
         for workload in _list_touched_workloads(tool_runner, change, settings):
-            observation = _check_workload(tool_runner, workload, namespace, change.requested_at)
+            observation = _check_workload(tool_runner, workload, namespace, change.requested_at, now)
             if restarts_since and not observation.description:
                 observation = _check_restarts(tool_runner, workload, namespace, restarts_since)
             observations.append(observation)
@@ -107,7 +110,7 @@ def _list_scaled_workloads(tool_runner: ToolRunner, target: ObjectRef) -> list[O
 
 
 def _check_workload(
-    tool_runner: ToolRunner, workload: ObjectRef, namespace: str, requested_at: datetime
+    tool_runner: ToolRunner, workload: ObjectRef, namespace: str, requested_at: datetime, now: datetime
 ) -> SymptomObservation:
     document = read_object(tool_runner, workload)
     ready_count, pod_count = _count_ready_pods(document) if document else (0, 0)
@@ -116,6 +119,13 @@ def _check_workload(
     name = mask_name_outside_namespace(workload, namespace)
     diagnosis = diagnose_subject(tool_runner, workload)
     failures = [problem for problem in diagnosis.problems if problem.symptom in POD_FAILURES]
+    starting_flags = [
+        failure.symptom == Symptom.NOT_READY and now - failure.since < _START_TIME
+        for failure in failures
+        if failure.since
+    ]
+    if starting_flags and all(starting_flags):
+        return SymptomObservation("unread", f"a pod of {name} may be starting")
     for failure in failures:
         if failure.since is None or failure.since >= requested_at:
             kind_text = describe_symptom_kind(failure.symptom)

@@ -181,7 +181,7 @@ class SymptomStep:
         tool_runner = self._change_tool_runner
         return [
             check_workloads_run(tool_runner, self.symptom, list_targets(self.change), self.change.namespace),
-            check_touched_workloads(tool_runner, self.change, settings),
+            check_touched_workloads(tool_runner, self.change, settings, now=self.now),
         ]
 
     def _build_change_finder(self, reader: SymptomReader) -> NearChangeFinder:

@@ -70,8 +70,24 @@ def test_a_helm_rollback_touches_every_workload_of_its_release(open_thread):
     rollback = replace(thread.read(thread.request(RESTART)), action="run-task", args=args)
     tasks = {"rollback": {"uses": "helm-rollback", "namespace": "shop"}}
     settings = ApprovalsSettings.model_validate({"task_image": IMAGE, "tasks": tasks})
-    observation = check_touched_workloads(thread.runtime.calls(Principal(ANA), ""), rollback, settings)
+    observation = check_touched_workloads(
+        thread.runtime.calls(Principal(ANA), ""), rollback, settings, now=NOW
+    )
     assert observation.description == "back, which the change touched, now has crashes"
+
+
+@pytest.mark.parametrize(("seconds", "state"), [(10, "unread"), (90, "there")])
+def test_a_pod_that_has_just_started_is_no_new_failure(open_thread, seconds, state):
+    started_at = datetime.now(UTC) + timedelta(minutes=5)
+    condition = {"type": "Ready", "status": "False", "lastTransitionTime": started_at.isoformat()}
+    cluster = build_cluster().workload(
+        "back", "shop", container=USES_SETTINGS, ready=False, conditions=[condition]
+    )
+    thread = open_thread(cluster)
+    change = thread.read(thread.request(EDIT_SETTINGS))
+    tool_runner = thread.runtime.calls(Principal(ANA), "")
+    now = started_at + timedelta(seconds=seconds)
+    assert check_touched_workloads(tool_runner, change, ApprovalsSettings(), now=now).state == state
 
 
 @pytest.mark.parametrize("is_measured", [True, False])
