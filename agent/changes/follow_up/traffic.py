@@ -116,7 +116,7 @@ class TrafficReader:
         with suppress_read_errors():
             if self.symptom.attempts_per_minute:
                 return f"Requests in the log {period}: {self._count_attempts(since, now):,}."
-            counters = self._counters or self._traffic_counters
+            counters = self._traffic_counters or self._counters
             if len(counters) == 1:
                 (counter,) = counters
                 name = parse_promql(counter).selectors[0].metric

@@ -300,3 +300,10 @@ def test_the_requests_after_a_pause_decide_the_verdict(thread, fixed_at, stage):
     thread.symptom = thread.shop.course.build_symptom()
     change = judge_restart(thread, (0, 270, 320, 370, 700))
     assert list_stages(change) == ["applied", stage]
+
+
+def test_the_report_counts_requests_by_the_named_traffic(build_reader):
+    traffic = CALLS.replace("calls_total", "requests_total").format(60)
+    reader = build_reader(CallCourse(traffic=traffic, fixed_at=10), 300)
+    count_text = reader.traffic.describe_request_count(since=convert_to_time(100), now=convert_to_time(300))
+    assert count_text.endswith("about 200, by requests_total.")
