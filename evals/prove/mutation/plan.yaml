@@ -623,3 +623,7 @@ explained:
   "SequenceRun.run_all_writes_first: for step, record in zip(self._steps, self._records, strict=True): without strict=True": a planned run has one record for each step
   "SequenceRun.run_all_writes_first: for step, record in zip(self._steps, self._records, strict=True): True -> False": a planned run has one record for each step
   "SequenceRun.run_all_writes_first: if record.stage == \"made\" and record.intent: record.stage == 'made' and record.intent -> record.stage == 'made'": a step that was made has an intent; the test is for the type checker
+  "assess_removal: entry_target = replace(target, kind=entry.resource, namespace=entry.namespace, name=entry.name): without name=entry.name": the rating of a deletion reads only the kind and the namespace
+  ": _PARALLEL_LISTS = 8: 8 -> 9": only how many lists are read at once
+  "Inventory._objects_by_resource: zip(resources, map_in_threads(self._list_metadata, resources, _PARALLEL_LISTS), strict=True): without strict=True": there is one result for each resource
+  "Inventory._objects_by_resource: zip(resources, map_in_threads(self._list_metadata, resources, _PARALLEL_LISTS), strict=True): True -> False": there is one result for each resource
