@@ -627,3 +627,5 @@ explained:
   ": _PARALLEL_LISTS = 8: 8 -> 9": only how many lists are read at once
   "Inventory._objects_by_resource: zip(resources, map_in_threads(self._list_metadata, resources, _PARALLEL_LISTS), strict=True): without strict=True": there is one result for each resource
   "Inventory._objects_by_resource: zip(resources, map_in_threads(self._list_metadata, resources, _PARALLEL_LISTS), strict=True): True -> False": there is one result for each resource
+  ": _PARALLEL_LISTS = 8: _PARALLEL_LISTS = None": only how many lists are read at once
+  "_iter_checks: if resource == \"pods\" and before.uid and before.labels != after.labels:: resource == 'pods' and before.uid and (before.labels != after.labels) -> resource == 'pods' and before.uid": with equal labels the check gets no key, and refuses nothing

@@ -138,3 +138,27 @@ def test_many_pods_are_a_harm_where_no_running_workload_is_compared(resource, ol
     harms = list_check_harms(resource, KubeObject(before), after, build_shop("prod/shop").context)
     surge = ("capacity", True, "surge", "Makes Job shop/web run 60 pods at once.")
     assert [(harm.rule, harm.is_harm, harm.key, harm.text) for harm in harms] == [surge] * is_surge
+
+
+@pytest.mark.parametrize(("count", "is_surge"), [(50, False), (51, True)])
+def test_a_new_object_is_compared_with_one_pod(count, is_surge):
+    after = KubeObject({"kind": "Job", "metadata": {"namespace": "shop"}, "spec": {"parallelism": count}})
+    assert (
+        bool(list_check_harms("jobs.batch", KubeObject({}), after, build_shop("prod/shop").context))
+        is is_surge
+    )
+
+
+@pytest.mark.parametrize(
+    ("place", "hint"),
+    [
+        ("prod/shop", "approvals.edits.image_prefixes allows only a/, b/; add this"),
+        ("prod/blog", "kept: app:1"),
+    ],
+)
+def test_the_refusal_of_an_image_names_the_way_out_of_its_namespace(place, hint):
+    with pytest.raises(BadInput) as refusal:
+        check_edit(
+            build_shop(place, image_prefixes=["a/", "b/"]), "Deployment", build_app_fields(image="c:1")
+        )
+    assert refusal.value.hint.startswith(hint)
