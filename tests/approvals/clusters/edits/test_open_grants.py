@@ -185,3 +185,35 @@ def test_a_namespace_gets_no_owner_and_a_new_privileged_one_is_a_harm():
     (harm,) = list_new_namespace_harms(build_namespace("privileged"))
     assert (harm.rule, harm.is_harm, harm.key) == ("weakened", True, "pod-security")
     assert harm.text == "Admits privileged pods to the new namespace shop."
+
+
+OPENING_HINT = "an administrator opens the namespace with `interlock init --open shop`"
+
+
+@pytest.mark.parametrize(
+    ("args", "message", "hint"),
+    [
+        (["Secret"], "an edit may never patch secrets", "make this change in Git or by hand"),
+        (
+            ["ns", "", "shop"],
+            "the cluster prod is not open, so an edit may not patch a namespace",
+            "an administrator opens it with `interlock init --open-cluster`",
+        ),
+        (["Pod"], "outside an open namespace, an edit may never patch pods", OPENING_HINT),
+        (
+            ["ConfigMap"],
+            "patch of configmaps is not enabled",
+            f"{OPENING_HINT}; approvals.edits.kinds enables it for: services, limitranges",
+        ),
+    ],
+)
+def test_a_refusal_advises_opening_only_what_can_be_opened(args, message, hint):
+    with pytest.raises(PolicyDenied) as refusal:
+        find_grant(*args, kinds={"services": {}, "limitranges": {}})
+    assert (refusal.value.message.partition(" (rule")[0], refusal.value.hint) == (message, hint)
+
+
+def test_a_reserved_annotation_of_a_pod_needs_an_open_namespace():
+    diff = diff_objects(*({"metadata": {"annotations": {"kubernetes.io/a": value}}} for value in "ab"))
+    with pytest.raises(PolicyDenied, match="belongs to a system"):
+        require_granted_fields("pods", KindGrant(), diff)
