@@ -1,13 +1,14 @@
 """A pod's label may not change if an object of its namespace selects pods by that key."""
 
-from types import SimpleNamespace
-
 import pytest
 
 from interlock.approvals.clusters.field_checks import require_labels_unused_by_selectors
+from interlock.approvals.contract.context import ActionContext
+from interlock.core.clock import SystemClock
 from interlock.core.clusters.objects import KubeObject
 from interlock.core.errors import BadInput, NotServed
 from tests.support.gate.board import Board
+from tests.support.gate.world import FixedSurroundings
 
 POD = KubeObject({"metadata": {"namespace": "shop"}})
 SELECTOR = {"matchLabels": {"app": "web"}}
@@ -38,7 +39,7 @@ class OlderCluster(Board):
     ],
 )
 def test_each_kind_of_selector_holds_its_own_keys(resource, kind, spec):
-    context = SimpleNamespace(cluster=OlderCluster())
+    context = ActionContext(SystemClock(), FixedSurroundings(), OlderCluster())
     context.cluster.put(resource, "shop", "web", kind=kind, spec=spec)
     require_labels_unused_by_selectors(POD, {"team", "matchLabels"}, context)
     with pytest.raises(BadInput, match="shop/web selects pods by app"):
