@@ -118,9 +118,7 @@ def require_labels_unused_by_selectors(pod: KubeObject, label_keys: set[str], co
             if conflicting_keys:
                 raise BadInput(
                     f"{selecting_object} selects pods by {', '.join(sorted(conflicting_keys))}",
-                    hint="request patch-object, whose card shows this as a harm"
-                    if context.edits.is_open(pod.namespace)
-                    else "use another key",
+                    hint="use another key, or request patch-object in an open namespace",
                 )
 
 
