@@ -191,7 +191,32 @@ def _merge_in_order(name: str, current: list[JsonValue], requested: list[JsonVal
         if identity not in order:
             order.insert(next_index, identity)
         next_index = order.index(identity)
+    if name == "env":
+        order = _place_referenced_first(order, merged_by_key, [*index_entries(current, key)], requested_order)
     return [merged_by_key[identity] for identity in order]
+
+
+def _place_referenced_first(
+    order: list[str], variables: Mapping[str, Document], live_order: list[str], requested_order: list[str]
+) -> list[str]:
+    """`$(NAME)` expands only an earlier variable. So NAME moves forward, unless its author wrote it later."""
+    visited: set[str] = set()
+    placed: list[str] = []
+
+    def place_variable(name: str) -> None:
+        if name in visited:
+            return
+        visited.add(name)
+        written_order = requested_order if name in requested_order else live_order
+        later_names = written_order[written_order.index(name) :]
+        for other in order:
+            if other not in later_names and f"$({other})" in str(variables[name].get("value")):
+                place_variable(other)
+        placed.append(name)
+
+    for name in order:
+        place_variable(name)
+    return placed
 
 
 def _merge_entries(

@@ -54,6 +54,8 @@ def list_check_harms(
         return ()
     harms = _list_surge_harms(resource, before, after)
     for name, check in _iter_checks(resource, before, after, context):
+        if name == "replicas" and not before.uid:  # A first count may lie beside an autoscaler.
+            continue
         try:
             check()
         except BadInput as error:

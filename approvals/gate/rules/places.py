@@ -59,6 +59,8 @@ def add_place_terms(
     """Return the proposal with the namespaces that it writes or addresses, if somebody may sign it alone there."""
     if not effective_policy.changes.not_production or _has_objection(proposal, record, effective_policy):
         return proposal
+    if any(map(context.edits.is_open, list_confined_namespaces(preview))) and _declares_many_pods(preview):
+        return proposal
     is_open_and_harmless = proposal.risk == "high" and _is_open_and_harmless(preview, context)
 
     def confine_proposal(namespaces: tuple[str, ...]) -> Proposal:
@@ -171,14 +173,16 @@ def _is_open_and_harmless(preview: Preview, context: ActionContext) -> bool:
     """Without its neighbours, a change is not known to be harmless."""
     if preview.has_unread_neighbours or any(finding.is_harm for finding in preview.assessment.findings):
         return False
-    if any(map(_names_cluster_object, preview.versions)):
-        return False
-    # The count of touched pods has only those that run now.
-    results = (KubeObject(after) for _, after in preview.net_versions)
-    if sum(map(count_declared_pods, results)) > BUILT_IN_POD_CAP:
+    if any(map(_names_cluster_object, preview.versions)) or _declares_many_pods(preview):
         return False
     namespaces = list_confined_namespaces(preview)
     return bool(namespaces) and all(map(context.edits.is_open, namespaces))
+
+
+def _declares_many_pods(preview: Preview) -> bool:
+    """The count of touched pods has only those that run now."""
+    results = (KubeObject(after) for _, after in preview.net_versions)
+    return sum(map(count_declared_pods, results)) > BUILT_IN_POD_CAP
 
 
 def _read_reached_namespaces(preview: Preview, context: ActionContext) -> tuple[str, ...]:

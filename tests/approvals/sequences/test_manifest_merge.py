@@ -63,6 +63,21 @@ def test_a_moved_entry_stays_behind_those_that_it_followed():
     }
 
 
+@pytest.mark.parametrize("seed", range(40))
+def test_every_reference_that_expanded_or_is_new_follows_its_variable(seed):
+    random = Random(seed)
+    referring = {"name": "URL", "value": "pg://$(HOST)/shop"}
+    live = name_entries(*random.sample(["HOST", "A", "B"], 3))
+    requested = name_entries(*random.sample(["A", "B", "C"], 2))
+    if seed % 2:
+        live.insert(random.randint(live.index({"name": "HOST"}) + 1, 3), referring)
+    requested.insert(random.randint(0, 2), {"name": "HOST", "value": "db2"} if seed % 2 else referring)
+    merged = apply_manifest({"env": live}, {"env": requested})
+    names = [entry["name"] for entry in merged["env"]]
+    assert names.index("HOST") < names.index("URL")
+    assert apply_manifest(merged, {"env": requested}) == merged
+
+
 def test_the_order_holds_beside_a_removed_container():
     live = {"containers": [{"name": "app", "env": name_entries("A")}, {"name": "old"}]}
     app = {"name": "app", "env": name_entries("H", "A")}

@@ -70,6 +70,13 @@ def test_a_check_refuses_in_a_closed_namespace_and_is_a_harm_in_an_open_one(name
     assert harm.text == f"This may not work as asked: {refusal.value.message}."
 
 
+def test_the_first_count_of_a_new_workload_meets_no_check_of_scale():
+    shop = build_shop("prod/shop")
+    resource, _, after = edit_object(shop, "Deployment", TOO_MANY)
+    harms = list_check_harms(resource, KubeObject({}), after, shop.context)
+    assert harms and "replicas" not in [harm.key for harm in harms if harm.rule == "no-effect"]
+
+
 @pytest.mark.parametrize(
     "edit",
     [

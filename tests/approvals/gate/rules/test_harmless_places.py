@@ -80,6 +80,11 @@ def test_many_declared_pods_or_a_new_name_of_a_cluster_wide_object_end_signing_a
 
     assert is_confined({}, build_deployment(BUILT_IN_POD_CAP))
     assert not is_confined({}, build_deployment(BUILT_IN_POD_CAP + 1))
+    scale_ups = tuple(
+        tuple(build_deployment(count) | {"metadata": {"name": name}} for count in (0, 20)) for name in "abc"
+    )
+    assert add_terms("medium", versions=scale_ups[:2]).confined_to
+    assert not add_terms("medium", versions=scale_ups).confined_to
     for key in ("priorityClassName", "volumeName"):
         assert not is_confined(build_deployment(), build_deployment(**{key: "a"}))
         assert is_confined(build_deployment(**{key: "a"}), build_deployment(2, **{key: "a"}))
