@@ -209,8 +209,9 @@ def _place_referenced_first(
         visited.add(name)
         written_order = requested_order if name in requested_order else live_order
         later_names = written_order[written_order.index(name) :]
+        value = str(variables[name].get("value")).replace("$$", "")  # `$$(NAME)` is plain text.
         for other in order:
-            if other not in later_names and f"$({other})" in str(variables[name].get("value")):
+            if other not in later_names and f"$({other})" in value:
                 place_variable(other)
         placed.append(name)
 

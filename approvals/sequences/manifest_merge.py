@@ -51,4 +51,6 @@ def _mark_list(key: str, entries: list[JsonValue], live_entries: list[JsonValue]
         for entry in entries
         if isinstance(entry, dict)
     ]
-    return [ORDER_DIRECTIVE, *marked_entries] if len(entries) > 1 else marked_entries
+    # Even one variable may have to follow another that it refers to.
+    has_order = len(entries) > 1 or (key == "env" and "$(" in str(entries))
+    return [ORDER_DIRECTIVE, *marked_entries] if has_order else marked_entries

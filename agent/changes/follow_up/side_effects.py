@@ -7,6 +7,7 @@ release. A new failure prevents `gone`. No undo is suggested then, because the f
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from contextlib import suppress
 from datetime import datetime, timedelta
 
@@ -27,14 +28,14 @@ from interlock.core.clock import parse_time
 from interlock.core.clusters.objects import ObjectRef
 from interlock.core.errors import InterlockError, NotFound, StoreFailed, suppress_read_errors
 from interlock.core.formats.json_view import JsonView, view_json
-from interlock.tools.analysis.diagnose.problem import Symptom
+from interlock.tools.analysis.diagnose.problem import Problem, Symptom
 from interlock.tools.registry import ToolRunner
 from interlock.tools.sources.kubernetes.query import QueryData, QueryRow
 
 WORKLOAD_KINDS = ("Deployment", "StatefulSet", "DaemonSet")
 _MAX_LISTED_PODS = 2_000
 _START_TIME = timedelta(minutes=1)
-"""A pod that has only been unready for so long may be starting, as after an eviction or a scale-up."""
+"""A pod of this age may still be starting, as after an eviction or a scale-up."""
 POD_FAILURES = (
     Symptom.OOM_KILLED,
     Symptom.CRASH,
@@ -119,12 +120,7 @@ def _check_workload(
     name = mask_name_outside_namespace(workload, namespace)
     diagnosis = diagnose_subject(tool_runner, workload)
     failures = [problem for problem in diagnosis.problems if problem.symptom in POD_FAILURES]
-    starting_flags = [
-        failure.symptom == Symptom.NOT_READY and now - failure.since < _START_TIME
-        for failure in failures
-        if failure.since
-    ]
-    if starting_flags and all(starting_flags):
+    if _may_be_starting(tool_runner, workload, failures, now):
         return SymptomObservation("unread", f"a pod of {name} may be starting")
     for failure in failures:
         if failure.since is None or failure.since >= requested_at:
@@ -139,6 +135,22 @@ def _check_workload(
     if not diagnosis.problems and not diagnosis.is_complete:
         return SymptomObservation("unread", f"{name} lacks ready pods and could not be diagnosed")
     return SymptomObservation("gone")
+
+
+def _may_be_starting(
+    tool_runner: ToolRunner, workload: ObjectRef, failures: Sequence[Problem], now: datetime
+) -> bool:
+    """An old pod whose readiness comes and goes is not starting."""
+    starting_flags = [
+        failure.symptom == Symptom.NOT_READY and now - failure.since < _START_TIME
+        for failure in failures
+        if failure.since
+    ]
+    if not (starting_flags and all(starting_flags)):
+        return False
+    return any(
+        now - parse_time(row.created) < _START_TIME for row in list_workload_pods(tool_runner, workload)
+    )
 
 
 def _check_restarts(

@@ -13,6 +13,7 @@ What an outside host is, and what a program does with its new configuration, is 
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Sequence
 from dataclasses import replace
 
@@ -180,9 +181,11 @@ def _is_open_and_harmless(preview: Preview, context: ActionContext) -> bool:
 
 
 def _declares_many_pods(preview: Preview) -> bool:
-    """The count of touched pods has only those that run now."""
-    results = (KubeObject(after) for _, after in preview.net_versions)
-    return sum(map(count_declared_pods, results)) > BUILT_IN_POD_CAP
+    """The count of touched pods has only those that run now. Each object counts with its highest step."""
+    peak_by_object: Counter[str] = Counter()
+    for result in (KubeObject(after) for _, after in preview.versions):
+        peak_by_object |= Counter({str(result): count_declared_pods(result)})
+    return peak_by_object.total() > BUILT_IN_POD_CAP
 
 
 def _read_reached_namespaces(preview: Preview, context: ActionContext) -> tuple[str, ...]:

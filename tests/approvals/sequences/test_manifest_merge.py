@@ -78,6 +78,14 @@ def test_every_reference_that_expanded_or_is_new_follows_its_variable(seed):
     assert apply_manifest(merged, {"env": requested}) == merged
 
 
+@pytest.mark.parametrize(
+    ("value", "names"), [("pg://$(HOST)", ["HOST", "URL"]), ("$$(HOST)", ["URL", "HOST"])]
+)
+def test_a_single_variable_follows_what_it_now_refers_to(value, names):
+    merged = apply_manifest({"env": name_entries("URL", "HOST")}, {"env": name_entries("URL", value=value)})
+    assert [entry["name"] for entry in merged["env"]] == names
+
+
 def test_the_order_holds_beside_a_removed_container():
     live = {"containers": [{"name": "app", "env": name_entries("A")}, {"name": "old"}]}
     app = {"name": "app", "env": name_entries("H", "A")}

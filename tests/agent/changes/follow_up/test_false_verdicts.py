@@ -76,12 +76,15 @@ def test_a_helm_rollback_touches_every_workload_of_its_release(open_thread):
     assert observation.description == "back, which the change touched, now has crashes"
 
 
-@pytest.mark.parametrize(("seconds", "state"), [(10, "unread"), (90, "there")])
-def test_a_pod_that_has_just_started_is_no_new_failure(open_thread, seconds, state):
+@pytest.mark.parametrize(
+    ("earlier_minutes", "seconds", "state"), [(0, 10, "unread"), (0, 90, "there"), (60, 10, "there")]
+)
+def test_a_pod_that_has_just_started_is_no_new_failure(open_thread, earlier_minutes, seconds, state):
     started_at = datetime.now(UTC) + timedelta(minutes=5)
     condition = {"type": "Ready", "status": "False", "lastTransitionTime": started_at.isoformat()}
+    age = (NOW - started_at) / timedelta(minutes=1) + earlier_minutes
     cluster = build_cluster().workload(
-        "back", "shop", container=USES_SETTINGS, ready=False, conditions=[condition]
+        "back", "shop", container=USES_SETTINGS, age=age, ready=False, conditions=[condition]
     )
     thread = open_thread(cluster)
     change = thread.read(thread.request(EDIT_SETTINGS))

@@ -85,6 +85,7 @@ def test_many_declared_pods_or_a_new_name_of_a_cluster_wide_object_end_signing_a
     )
     assert add_terms("medium", versions=scale_ups[:2]).confined_to
     assert not add_terms("medium", versions=scale_ups).confined_to
+    assert not add_terms("medium", versions=(*scale_ups, scale_ups[0][::-1])).confined_to
     for key in ("priorityClassName", "volumeName"):
         assert not is_confined(build_deployment(), build_deployment(**{key: "a"}))
         assert is_confined(build_deployment(**{key: "a"}), build_deployment(2, **{key: "a"}))
