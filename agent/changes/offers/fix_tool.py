@@ -18,7 +18,6 @@ from interlock.agent.changes.follow_up.measurement import describe_value
 from interlock.agent.changes.offers.followed_runbook import resolve_followed_page
 from interlock.agent.changes.offers.open_requests import find_equal_request, needs_approval_of
 from interlock.agent.changes.offers.owners import GitOwnershipChecker, require_editable_in_git
-from interlock.agent.changes.offers.symptoms import measure_chosen_symptom
 from interlock.approvals.clusters.access_review import (
     NamespaceAccessReviewer,
     NoOpAccessReviewer,
@@ -165,6 +164,8 @@ class OfferFix(TypedTool[FixArgs, FixReport]):
         self._settings = ownership.runtime.settings.get_section(ApprovalsSettings)
 
     def read_data(self, args: FixArgs, context: Context) -> TypedResult[FixReport]:
+        from interlock.agent.changes.offers.symptoms import measure_chosen_symptom
+
         cluster = context.resolve_cluster_name(args.cluster)
         self._require_allowed_step_count(len(args.steps))
         report = self.check_steps(args.steps, cluster, context) if args.steps else FixReport()

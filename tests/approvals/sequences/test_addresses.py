@@ -5,8 +5,8 @@ from dataclasses import replace
 import pytest
 
 from interlock.core.errors import BadInput, PolicyDenied
-from tests.approvals.sequences.test_apply import CONFIG, TOKEN, build_creation, open_places
 from tests.approvals.tasks.gate import build_apply, build_edit_step, build_step
+from tests.support.gate.apply_steps import CONFIG, TOKEN, build_creation, open_places
 
 pytestmark = pytest.mark.system
 

@@ -7,28 +7,17 @@ from threading import Event
 import pytest
 
 from interlock.approvals.contract.errors import ApiStatusError
-from interlock.approvals.edit_settings import EditSettings
 from interlock.core.errors import BadInput
 from tests.approvals.tasks.gate import MutatingDryRuns, build_apply, build_edit_step, build_object, build_step
+from tests.support.gate.apply_steps import CONFIG, TOKEN, build_creation, open_places
 from tests.support.gate.night import activate_signed_bundle
 
 pytestmark = pytest.mark.system
-
-CONFIG = ("configmaps", "shop", "settings")
-TOKEN = "ghp_" + "a1B2c3D4e5" * 3 + "a1B2c3"
 
 
 @pytest.fixture(autouse=True)
 def _turn_steps_off(gate):
     gate.settings = gate.settings.model_copy(update={"steps": False})
-
-
-def open_places(gate, *places):
-    gate.settings = gate.settings.model_copy(update={"edits": EditSettings(open=list(places))})
-
-
-def build_creation(name, kind="ConfigMap", namespace="shop", **fields):
-    return build_step("create-object", namespace, kind=kind, name=name, fields=fields or {"data": {"a": "b"}})
 
 
 def build_scaling(name, replicas=5):

@@ -3,8 +3,8 @@
 import re
 
 from tests.approvals.clusters.edits import test_real_server_open
-from tests.approvals.clusters.edits.test_real_server_open import POD_SPEC, make_edit
 from tests.support.acting.stage import NAME, workload
+from tests.support.gate.real_edits import POD_SPEC, make_edit
 from tests.support.gate.sqlite_only import store_kind  # noqa: F401
 
 gate = test_real_server_open.gate

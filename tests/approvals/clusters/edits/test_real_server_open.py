@@ -9,10 +9,9 @@ from interlock.approvals.edit_settings import EditSettings
 from interlock.approvals.gate.previewer import ClusterPreviewer
 from tests.support.acting.stage import NAME, template, workload
 from tests.support.cluster.harness import MERGE
+from tests.support.gate.real_edits import POD_SPEC, make_edit, request_edit
 from tests.support.gate.real_server import RBAC, RealWorld, users
 from tests.support.gate.sqlite_only import store_kind  # noqa: F401
-
-POD_SPEC = {"containers": [{"name": "app", "image": "app:1"}], "restartPolicy": "Never"}
 
 
 @pytest.fixture
@@ -30,16 +29,6 @@ def gate(stage, either_store, tmp_path):
         closing(RealWorld(either_store, tmp_path, replace(stage, edits=edits, previewer=previewer))) as gate,
     ):
         yield gate
-
-
-def request_edit(gate, verb, kind, name, **args):
-    return gate.ask(f"{verb}-object", gate.stage.named(kind=kind, name=name, **args))
-
-
-def make_edit(gate, verb, kind, name, **args):
-    change = gate.done(request_edit(gate, verb, kind, name, **args))
-    assert change.state == "SUCCEEDED", (change.note, change.outcome)
-    return change
 
 
 def add_object(gate, kind, name, *, api_version="v1", metadata=None, **content):
