@@ -2,12 +2,13 @@
 
 import re
 
-from tests.approvals.clusters.edits import test_real_server_open
+import pytest
+
 from tests.support.acting.stage import NAME, workload
-from tests.support.gate.real_edits import POD_SPEC, make_edit
+from tests.support.gate.real_edits import POD_SPEC, make_edit, open_real_gate
 from tests.support.gate.sqlite_only import store_kind  # noqa: F401
 
-gate = test_real_server_open.gate
+gate = pytest.fixture(open_real_gate)
 LEVEL = "pod-security.kubernetes.io/enforce"
 
 

@@ -1,34 +1,13 @@
 """Changes in an open cluster, through the whole gate, on a real API server with its controllers."""
 
-from contextlib import closing
-from dataclasses import replace
-
 import pytest
 
-from interlock.approvals.edit_settings import EditSettings
-from interlock.approvals.gate.previewer import ClusterPreviewer
 from tests.support.acting.stage import NAME, template, workload
 from tests.support.cluster.harness import MERGE
-from tests.support.gate.real_edits import POD_SPEC, make_edit, request_edit
-from tests.support.gate.real_server import RBAC, RealWorld, users
+from tests.support.gate.real_edits import POD_SPEC, make_edit, open_real_gate, request_edit
 from tests.support.gate.sqlite_only import store_kind  # noqa: F401
 
-
-@pytest.fixture
-def gate(stage, either_store, tmp_path):
-    """The credential and the people are administrators, so that only Interlock refuses."""
-    cluster, namespace = stage.cluster, stage.namespace
-    subjects = [{"kind": "User", "name": user} for user in users(namespace).values()]
-    subjects.append({"kind": "ServiceAccount", "namespace": namespace, "name": "interlock"})
-    role = {"apiGroup": "rbac.authorization.k8s.io", "kind": "ClusterRole", "name": "cluster-admin"}
-    binding = {"apiVersion": RBAC, "kind": "ClusterRoleBinding", "metadata": {"name": f"open-{namespace}"}}
-    cluster.apply(binding | {"roleRef": role, "subjects": subjects})
-    edits = EditSettings(open=[f"{NAME}/*"]).select_cluster(NAME)
-    with (
-        closing(ClusterPreviewer(stage.endpoint, edits=edits)) as previewer,
-        closing(RealWorld(either_store, tmp_path, replace(stage, edits=edits, previewer=previewer))) as gate,
-    ):
-        yield gate
+gate = pytest.fixture(open_real_gate)
 
 
 def add_object(gate, kind, name, *, api_version="v1", metadata=None, **content):
